@@ -185,8 +185,12 @@ cluster:
   name: none
   # This node's name. auto: the host name.
   node: auto
-  # Address at which the other nodes reach this one, with the port of the first shard. Each further shard has the next port.
+  # Address on which this node listens for the others.
   listen: 127.0.0.1:8441
+  # Address that the others call, such as http://10.0.0.5:8441. auto: that of listen.
+  url: auto
+  # The text by which the nodes know each other: 32 characters or more, the same on all. Needed with a name. `openssl rand -hex 16` makes one.
+  secret: none
   # Number of parts (shards) into which the streams are dealt. The same for all nodes, and fixed once there are streams. 1 to 256.
   shards: 12
   # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them sooner.

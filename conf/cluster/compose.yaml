@@ -28,6 +28,7 @@ x-node: &node
 
 x-settings: &settings
   TIDEMARK_CLUSTER_NAME: events
+  TIDEMARK_CLUSTER_SECRET: only-for-trying-choose-your-own-secret
   TIDEMARK_REDIS_URL: redis+cluster://redis-1,redis-2,redis-3
   TIDEMARK_TIER_URL: s3://events/tidemark?region=us-east-1&path_style=true&endpoint=http://s3
   AWS_ACCESS_KEY_ID: local

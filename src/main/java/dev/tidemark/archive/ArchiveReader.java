@@ -15,6 +15,11 @@ public interface ArchiveReader {
     /** W: the highest folded event id; {@link Position#ZERO} before the first fold. Never goes back. */
     Position watermark();
 
+    /** The watermark that clients see. A shard shows only the part that its next owner will find, so that it never goes back for them. */
+    default Position shownWatermark() {
+        return watermark();
+    }
+
     /**
      * The end of the readable part. That is W, unless files were lost while the server runs. Then it is the end of what is left, and events
      * above are read from the live log until they are folded again.

@@ -167,7 +167,7 @@ public record StreamRecord(
     }
 
     /** The record of a stream as the registry describes it; null if the entry isn't ours. */
-    static @Nullable StreamRecord described(String name, String description) {
+    public static @Nullable StreamRecord described(String name, String description) {
         try {
             JsonObject json = new JsonObject(description);
             Map<Setting, Long> settings = settings(json);

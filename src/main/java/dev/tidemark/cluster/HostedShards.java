@@ -2,10 +2,12 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -19,9 +21,15 @@ import org.slf4j.LoggerFactory;
 final class HostedShards {
     private static final Logger LOG = LoggerFactory.getLogger(HostedShards.class);
     /** Time after a failed start in which the node accepts no shards. */
-    private static final long FAILED_MS = 60_000;
-    /** Least time between two moves of a shard for an even spread. */
-    private static final long MOVED_MS = 60_000;
+    private static final long CLOSED_MS_MIN = 2_000;
+    /** That time doubles up to this one with each prepared start that fails, because each took a shard from a node that served it well. */
+    private static final long CLOSED_MS_MAX = 60_000;
+    /** Pause after a failed start, before the shard gets its next epoch. */
+    private static final long START_AGAIN_MS = 500;
+    /** Time for which a flush counts. */
+    private static final long FLUSHED_MS = 5_000;
+    /** Pause after a preparation that failed. */
+    private static final long PREPARE_AGAIN_MS = 1_000;
     /** Time after which a start or stop counts as stuck. Other nodes needn't wait for it any longer. */
     private static final long STUCK_MS = 30_000;
 
@@ -29,12 +37,26 @@ final class HostedShards {
     private final EventLoop loop;
     private final Clock clock;
     private final Runnable onChange;
+    private final Runnable onStop;
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
     private final Map<Integer, Long> startedEpochs = new HashMap<>();
-    private final Map<Integer, Long> movedMs = new HashMap<>();
+
+    /** Shards that are about to leave, with the end of their last flush; {@link Long#MAX_VALUE} while that is under way. */
+    private final Map<Integer, Long> flushedMs = new HashMap<>();
+
+    private final Set<Integer> preparing = new HashSet<>();
+
+    private final SortedMap<Integer, Long> prepared = new TreeMap<>();
+    /** The last epoch that was prepared for each shard, also after its offer has ended. */
+    private final Map<Integer, Long> preparedEpochs = new HashMap<>();
+    /** Shards in the pause after a failed start. */
+    private final Set<Integer> pausing = new HashSet<>();
+
+    private long closedMs = CLOSED_MS_MIN;
     private long failedMs = Long.MIN_VALUE / 2;
 
-    HostedShards(ShardHost host, EventLoop loop, Clock clock, Runnable onChange) {
+    HostedShards(ShardHost host, EventLoop loop, Clock clock, Runnable onChange, Runnable onStop) {
+        this.onStop = onStop;
         this.host = host;
         this.loop = loop;
         this.clock = clock;
@@ -71,7 +93,7 @@ final class HostedShards {
     }
 
     boolean failedLately() {
-        return nowMs() - failedMs < FAILED_MS;
+        return nowMs() - failedMs < closedMs;
     }
 
     /** Shards that are served here, with their epochs. */
@@ -96,21 +118,64 @@ final class HostedShards {
         return changing;
     }
 
-    /** Served shards that may move to another node for an even spread. */
-    List<Integer> movable() {
-        return serving().keySet().stream()
-                .filter(shard -> nowMs() - movedMs.getOrDefault(shard, Long.MIN_VALUE / 2) >= MOVED_MS)
-                .toList();
+    /** True if a served shard has just been flushed, as far as that was possible. Otherwise begins that. */
+    boolean flush(int shard) {
+        Long endedMs = flushedMs.get(shard);
+        if (endedMs != null && endedMs > nowMs() - FLUSHED_MS) {
+            return endedMs != Long.MAX_VALUE;
+        }
+        flushedMs.put(shard, Long.MAX_VALUE);
+        host.flush(shard)
+                .onComplete(done -> loop.post(() -> {
+                    flushedMs.put(shard, nowMs());
+                    onChange.run();
+                }));
+        return false;
     }
 
-    /** Notes that a shard moves in order, to this node or away. */
-    void moves(int shard) {
-        movedMs.put(shard, nowMs());
+    /** Offered shards that could start here at once, with their next epochs. */
+    SortedMap<Integer, Long> prepared() {
+        return new TreeMap<>(prepared);
+    }
+
+    /** Prepares the starts of the offered shards, under the epochs given. Forgets those that aren't offered any more. */
+    void prepare(Map<Integer, Long> offered) {
+        prepared.entrySet().retainAll(offered.entrySet());
+        offered.forEach((shard, epoch) -> {
+            if (canStart(shard, epoch) && !prepared.containsKey(shard) && preparing.add(shard)) {
+                host.prepare(shard, epoch).onComplete(done -> loop.post(() -> prepared(shard, epoch, done)));
+            }
+        });
+    }
+
+    private void prepared(int shard, long epoch, AsyncResult<Void> done) {
+        if (done.succeeded()) {
+            preparing.remove(shard);
+            prepared.put(shard, epoch);
+            preparedEpochs.put(shard, epoch);
+            onChange.run();
+        } else {
+            LOG.warn(
+                    "shard {} can't come to this node now: {}",
+                    shard,
+                    done.cause().getMessage());
+            loop.schedule(PREPARE_AGAIN_MS, () -> preparing.remove(shard));
+        }
     }
 
     /** True if the shard has no server here, and the epoch is a new one. */
     boolean canStart(int shard, long epoch) {
         return !has(shard) && epoch > startedEpochs.getOrDefault(shard, 0L);
+    }
+
+    /** True if the shard's server under this epoch has ended or failed, and the next one is due. */
+    boolean isSpent(int shard, long epoch) {
+        return !has(shard) && !canStart(shard, epoch) && !pausing.contains(shard);
+    }
+
+    /** See {@link ShardHost#isFenced}. */
+    boolean isFenced(int shard) {
+        return host.isFenced(shard);
     }
 
     /** Starts a shard's server; see {@link #canStart}. */
@@ -122,13 +187,27 @@ final class HostedShards {
                 .onComplete(done -> loop.post(() -> {
                     if (done.succeeded()) {
                         enter(shard, epoch, Stage.SERVING);
+                        closedMs = CLOSED_MS_MIN;
                     } else {
-                        LOG.warn("shard {} didn't start under epoch {}", shard, epoch, done.cause());
-                        shards.remove(shard);
-                        failedMs = nowMs();
+                        LOG.warn(
+                                "shard {} didn't start under epoch {}: {}",
+                                shard,
+                                epoch,
+                                done.cause().getMessage());
+                        failed(shard, epoch);
                     }
                     onChange.run();
                 }));
+    }
+
+    private void failed(int shard, long epoch) {
+        shards.remove(shard);
+        failedMs = nowMs();
+        if (preparedEpochs.remove(shard, epoch)) {
+            closedMs = Math.min(CLOSED_MS_MAX, 2 * closedMs);
+        }
+        pausing.add(shard);
+        loop.schedule(START_AGAIN_MS, () -> pausing.remove(shard));
     }
 
     /**
@@ -138,6 +217,8 @@ final class HostedShards {
      */
     void stop(int shard, boolean inOrder, Supplier<Future<Void>> next) {
         enter(shard, serving().getOrDefault(shard, 0L), Stage.STOPPING);
+        // Requests must go elsewhere before the server refuses them.
+        onStop.run();
         host.stop(shard, inOrder)
                 .onFailure(error -> LOG.warn("shard {} didn't stop in order", shard, error))
                 .transform(stopped -> next.get())

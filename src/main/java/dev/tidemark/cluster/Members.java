@@ -28,6 +28,7 @@ final class Members {
     private final long deadAfterMs;
     private final SortedMap<String, Seen> nodes = new TreeMap<>();
     private long watchedMs;
+    private long newsMs;
     private long heardMs = Long.MIN_VALUE / 2;
 
     Members(String me, long deadAfterMs) {
@@ -46,9 +47,9 @@ final class Members {
         private long refusedMs = Long.MAX_VALUE;
         private boolean refusedTwice;
 
-        Seen(String text, long sinceMs, boolean moves) {
+        Seen(String text, NodeLine line, long sinceMs, boolean moves) {
             this.text = text;
-            this.line = NodeLine.of(text);
+            this.line = line;
             this.sinceMs = sinceMs;
             this.moves = moves;
         }
@@ -62,7 +63,9 @@ final class Members {
         lines.forEach((node, text) -> {
             Seen before = nodes.get(node);
             if (before == null || !before.text.equals(text)) {
-                nodes.put(node, new Seen(text, watchedMs, before != null));
+                NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
+                newsMs = same == null ? watchedMs : newsMs;
+                nodes.put(node, new Seen(text, same == null ? NodeLine.of(text) : same, watchedMs, before != null));
             }
         });
         nodes.keySet().removeIf(node -> !lines.containsKey(node) && isDead(node));
@@ -104,9 +107,20 @@ final class Members {
         return List.copyOf(nodes.keySet());
     }
 
-    /** False if a node leaves, or has just failed to start a shard. */
-    boolean acceptAll() {
-        return nodes.values().stream().allMatch(seen -> seen.line.accepting());
+    /** Time since a node last said something new. */
+    long calmForMs() {
+        return watchedMs - newsMs;
+    }
+
+    /** The lines of all nodes that aren't dead, by their ids. */
+    Map<String, NodeLine> present() {
+        Map<String, NodeLine> present = new TreeMap<>();
+        nodes.forEach((node, seen) -> {
+            if (!isDead(node)) {
+                present.put(node, seen.line);
+            }
+        });
+        return present;
     }
 
     /** Silent nodes whose servers should be asked for a connection. */
@@ -116,7 +130,7 @@ final class Members {
             if (silentMs(seen) >= ASKED_MS
                     && !isDead(node)
                     && !node.equals(me)
-                    && !seen.line.serving().isEmpty()) {
+                    && !seen.line.url().isEmpty()) {
                 suspects.add(node);
             }
         });

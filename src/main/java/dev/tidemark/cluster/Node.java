@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.http.ShardMap;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.ClusterTable.Owner;
 import dev.tidemark.livelog.ClusterTable.Rows;
@@ -13,7 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +26,18 @@ import org.slf4j.LoggerFactory;
  * <p>None of that protects data: a shard's server fences its predecessor in Redis before it serves. Here it is only decided who tries when.
  * Everything happens on the node's event loop; any thread may call.
  */
-public final class Node implements ShardServers {
+public final class Node implements ShardMap {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
-    private static final long BEAT_MS = 100;
-    /** The same while a shard has no server or a node leaves, so that shards are away for a shorter time. */
+    private static final long BEAT_MS = 250;
+
+    /** The same while a shard has no server or nodes have news, so that shards are away for a shorter time. */
     private static final long BEAT_MS_MOVING = 20;
+
+    /** Least number of heartbeats within {@code cluster.dead_after}. */
+    private static final int BEATS_MIN = 5;
+
+    /** Time for which a leaving node waits for others to prepare. After that they get the shards anyway. */
+    private static final long LEAVING_MS = 15_000;
     /** Time in which only the node whose turn it is takes a shard without an owner. */
     private static final long TURN_MS = 1_000;
 
@@ -37,12 +45,11 @@ public final class Node implements ShardServers {
      * Settings of a node.
      *
      * @param id see {@link #newId}
-     * @param host {@code cluster.listen}: host under which other nodes reach this one
-     * @param port port of shard 0's server; the next shards have the next ports
+     * @param url {@code cluster.url}: address under which other nodes reach this one
      * @param shards {@code cluster.shards}: the same on all nodes
      * @param deadAfterMs {@code cluster.dead_after}: silence after which a node is dead
      */
-    public record Options(String id, String host, int port, int shards, long deadAfterMs) {}
+    public record Options(String id, String url, int shards, long deadAfterMs) {}
 
     private final Options options;
     private final String id;
@@ -59,9 +66,9 @@ public final class Node implements ShardServers {
     private final Promise<Void> left = Promise.promise();
     private final Promise<Void> ended = Promise.promise();
     private long beats;
-    private boolean leaving;
-    /** True if shards may be given away, after {@link #leaving} was told. */
-    private boolean giving;
+    private volatile boolean leaving;
+    private long leavingSinceMs;
+    private NodeLine.@Nullable Offer offer;
 
     private boolean ending;
     /** True while a heartbeat has no answer. */
@@ -72,8 +79,6 @@ public final class Node implements ShardServers {
     private Runnable cancelNext = () -> {};
 
     private volatile Picture picture;
-    /** Those who want to know when the picture changes. */
-    private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     public Node(Options options, ClusterTable table, ShardHost host, Probe probe, EventLoop loop, Clock clock) {
         this.options = options;
@@ -84,8 +89,8 @@ public final class Node implements ShardServers {
         this.clock = clock;
         members = new Members(id, options.deadAfterMs());
         owners = new Owners(options.shards(), members);
-        hosted = new HostedShards(host, loop, clock, this::changed);
-        picture = new Picture(List.of(), Set.of());
+        hosted = new HostedShards(host, loop, clock, this::changed, this::publish);
+        picture = new Picture(List.of(), Set.of(), Set.of());
     }
 
     /** A new id for a process: {@code cluster.node} and a random end. So a restarted process is a new node. */
@@ -107,12 +112,8 @@ public final class Node implements ShardServers {
     public Future<Void> leave() {
         loop.post(() -> {
             leaving = true;
+            leavingSinceMs = nowMs();
             changed();
-            // By then, the others have heard of it, and look more often.
-            loop.schedule(BEAT_MS, () -> {
-                giving = true;
-                decide();
-            });
         });
         return left.future();
     }
@@ -139,7 +140,7 @@ public final class Node implements ShardServers {
         changed = false;
         cancelNext.run();
         boolean gone = leaving && hosted.isEmpty();
-        table.beat(id, gone ? null : line().text())
+        table.beat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
                     beating = false;
                     try {
@@ -147,11 +148,14 @@ public final class Node implements ShardServers {
                             heard(done.result());
                         } else {
                             LOG.debug("The cluster's table can't be read", done.cause());
+                            if (leaving) {
+                                decide();
+                            }
                         }
                     } finally {
                         beatAgain();
                     }
-                    if (gone && done.succeeded()) {
+                    if (gone) {
                         left.tryComplete();
                     }
                 }));
@@ -164,14 +168,18 @@ public final class Node implements ShardServers {
         } else if (changed) {
             beat();
         } else {
-            boolean moving = picture.urls.contains("") || !members.acceptAll();
-            cancelNext = loop.schedule(moving ? BEAT_MS_MOVING : BEAT_MS, this::beat);
+            long calmMs = Math.min(BEAT_MS, options.deadAfterMs() / BEATS_MIN);
+            cancelNext = loop.schedule(isMoving() ? BEAT_MS_MOVING : calmMs, this::beat);
         }
+    }
+
+    private boolean isMoving() {
+        return picture.urls.contains("") || members.calmForMs() < BEAT_MS;
     }
 
     private NodeLine line() {
         boolean accepting = !leaving && !hosted.failedLately();
-        return new NodeLine(++beats, options.host(), options.port(), accepting, hosted.serving(), hosted.changing());
+        return new NodeLine(options.url(), accepting, hosted.serving(), hosted.changing(), hosted.prepared(), offer);
     }
 
     private long nowMs() {
@@ -193,7 +201,7 @@ public final class Node implements ShardServers {
 
     private void ask(String node, @Nullable NodeLine line) {
         if (line != null) {
-            probe.refuses(line.host(), line.port() + line.serving().firstKey())
+            probe.refuses(line.url())
                     .onSuccess(refuses -> loop.post(() -> {
                         if (refuses) {
                             members.refused(node, nowMs());
@@ -227,7 +235,9 @@ public final class Node implements ShardServers {
         stopLost();
         if (!leaving) {
             startGiven();
+            renewSpent();
             takeOwnerless();
+            hosted.prepare(offered());
         }
         giveOneAway();
         publish();
@@ -237,11 +247,14 @@ public final class Node implements ShardServers {
         return owners.of(shard).node().equals(id);
     }
 
-    /** Stops the servers of shards that another node has by now, or had in between. */
+    /** Stops the servers of shards that another node has by now, or had in between, and servers that are fenced. */
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
                 LOG.warn("shard {} belongs to {} now", shard, owners.of(shard).node());
+                hosted.stop(shard, false, Future::succeededFuture);
+            } else if (hosted.isFenced(shard)) {
+                LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, false, Future::succeededFuture);
             }
         });
@@ -252,8 +265,19 @@ public final class Node implements ShardServers {
             if (isMine(shard)
                     && !taking.contains(shard)
                     && hosted.canStart(shard, owners.of(shard).epoch())) {
-                hosted.moves(shard);
+
                 hosted.start(shard, owners.of(shard).epoch());
+            }
+        }
+    }
+
+    /** Gives the next epoch to our shards whose servers are gone. After a failed start another node gets them, if one accepts shards. */
+    private void renewSpent() {
+        for (int shard = 0; shard < options.shards(); shard++) {
+            if (isMine(shard) && hosted.isSpent(shard, owners.of(shard).epoch())) {
+                String other =
+                        hosted.failedLately() ? owners.placement().without(id).least() : null;
+                assign(shard, other == null ? id : other);
             }
         }
     }
@@ -267,14 +291,15 @@ public final class Node implements ShardServers {
             boolean ours = id.equals(turns.get(shard));
             if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
                 late |= !ours;
-                take(shard);
+                assign(shard, id);
             }
         }
     }
 
-    private void take(int shard) {
+    /** Asks for the next epoch of a shard for a node, and starts the server if the shard is ours then. */
+    private void assign(int shard, String node) {
         if (taking.add(shard)) {
-            give(shard, owners.of(shard).epoch(), id)
+            give(shard, owners.of(shard).epoch(), node)
                     .onComplete(done -> loop.post(() -> {
                         taking.remove(shard);
                         long epoch = owners.of(shard).epoch();
@@ -299,29 +324,50 @@ public final class Node implements ShardServers {
         return given.future();
     }
 
+    /** The shards that other nodes offer to this one, with their next epochs. */
+    private Map<Integer, Long> offered() {
+        Map<Integer, Long> offered = new TreeMap<>();
+        for (NodeLine line : members.present().values()) {
+            NodeLine.Offer made = line.offer();
+            if (made != null && made.target().equals(id)) {
+                offered.put(made.shard(), owners.of(made.shard()).epoch() + 1);
+            }
+        }
+        return offered;
+    }
+
     /**
-     * Moves one shard to another node if this node leaves, or if that makes the spread more even. The next one follows when nothing else
-     * changes hands. So each is away for as short a time as possible.
+     * Moves one shard to another node if this node leaves, or if that makes the spread more even. The shard is flushed and offered first, and
+     * served here until the other node is prepared. The next one follows when nothing else changes hands. So each is away only briefly.
      */
     private void giveOneAway() {
-        if (leaving && !giving) {
-            return;
-        }
+        NodeLine.Offer before = offer;
+        offer = null;
         Placement placement = owners.placement();
         String target = leaving ? placement.without(id).least() : placement.receiver(id);
-        boolean settled = target != null && owners.isSettled(target) && (!leaving || owners.areServed());
-        if (settled && owners.ownerless().isEmpty() && hosted.isCalm()) {
-            List<Integer> shards = leaving ? List.copyOf(hosted.serving().keySet()) : hosted.movable();
-            shards.stream().findFirst().ifPresent(shard -> handOver(shard, target));
-        } else if (target == null && leaving) {
-            hosted.serving().keySet().forEach(shard -> handOver(shard, null));
+        if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
+            hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
+        } else if (target != null
+                && !hosted.isEmpty()
+                && hosted.isCalm()
+                && owners.isSettled(target)
+                && owners.areServed()) {
+            int shard = hosted.serving().firstKey();
+            NodeLine line = members.line(target);
+            if (line != null
+                    && line.prepared().getOrDefault(shard, 0L)
+                            == owners.of(shard).epoch() + 1) {
+                handOver(shard, target);
+            } else if ((before != null && before.shard() == shard) || hosted.flush(shard)) {
+                offer = new NodeLine.Offer(shard, target);
+            }
         }
     }
 
     /** Stops a shard's server in order, and gives the shard to another node, if there is one. */
     private void handOver(int shard, @Nullable String target) {
         long epoch = owners.of(shard).epoch();
-        hosted.moves(shard);
+
         hosted.stop(shard, true, () -> {
             LOG.info("shard {} goes to {}", shard, target == null ? "nobody" : target);
             return target == null
@@ -333,25 +379,32 @@ public final class Node implements ShardServers {
     // ---- for fronts
 
     /** The servers as fronts see them. A shard that nobody serves has an empty URL. */
-    private record Picture(List<String> urls, Set<Integer> here) {}
+    private record Picture(List<String> urls, Set<Integer> here, Set<String> living) {}
 
     private void publish() {
         Set<Integer> here = Set.copyOf(hosted.serving().keySet());
         String[] urls = new String[options.shards()];
         for (int shard = 0; shard < urls.length; shard++) {
-            urls[shard] =
-                    here.contains(shard) ? NodeLine.url(options.host(), options.port(), shard) : owners.url(shard);
+            urls[shard] = here.contains(shard) ? options.url() : isMine(shard) ? "" : owners.url(shard);
         }
-        Picture next = new Picture(List.of(urls), here);
-        if (!next.equals(picture)) {
-            picture = next;
-            watchers.forEach(Runnable::run);
-        }
+        Set<String> living = new HashSet<>();
+        members.present().values().forEach(line -> living.add(line.url()));
+        picture = new Picture(List.of(urls), here, living);
+    }
+
+    /** True from {@link #leave} on. */
+    boolean isLeaving() {
+        return leaving;
     }
 
     @Override
-    public void onMove(Runnable told) {
-        watchers.add(told);
+    public boolean isDead(String url) {
+        return !picture.living.contains(url);
+    }
+
+    @Override
+    public void outdated() {
+        loop.post(this::beat);
     }
 
     @Override
@@ -372,12 +425,15 @@ public final class Node implements ShardServers {
 
     /** {@inheritDoc} Until the node gives another sign of life, its servers have no URL. */
     @Override
-    public void refused(int shard, String url) {
+    public void refused(String url) {
         loop.post(() -> {
-            if (!isMine(shard) && url.equals(owners.url(shard))) {
-                members.refused(owners.of(shard).node(), nowMs());
-                decide();
-            }
+            members.present().forEach((node, line) -> {
+                if (line.url().equals(url)) {
+                    members.refused(node, nowMs());
+                }
+            });
+            decide();
+            beat();
         });
     }
 }

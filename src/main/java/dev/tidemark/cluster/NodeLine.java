@@ -6,43 +6,53 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's line in the cluster's table:
  *
  * <pre>
- *   1217 10.0.0.5:8441 accepting 0:3,4:1 7:2
- *    │    │              │        │       └ shards that it starts or stops just now
- *    │    │              │        └ shards that it serves, each with its epoch; - if there are none
- *    │    │              └ or closed: it gets no more shards, because it leaves, or failed to start one
- *    │    └ address of shard 0's server; the next shards have the next ports
+ *   1217 http://10.0.0.5:8441 accepting 0:3,4:1 7:2 9:5 4>b-3f0a91c2
+ *    │    │                    │         │       │   │   └ a shard that it offers, and to which node; or -
+ *    │    │                    │         │       │   └ offered shards whose start it has prepared, with their next epochs
+ *    │    │                    │         │       └ shards that it starts or stops just now
+ *    │    │                    │         └ shards that it serves, each with its epoch; - if there are none
+ *    │    │                    └ or closed: it gets no more shards, because it leaves, or failed to start one
+ *    │    └ its cluster.url
  *    └ number of the heartbeat
  * </pre>
+ *
+ * <p>Later versions may add fields at the end.
  */
 record NodeLine(
-        long beat,
-        String host,
-        int port,
+        String url,
         boolean accepting,
         SortedMap<Integer, Long> serving,
-        SortedMap<Integer, Long> changing) {
+        SortedMap<Integer, Long> changing,
+        SortedMap<Integer, Long> prepared,
+        @Nullable Offer offer) {
+
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
-    private static final Pattern TEXT =
-            Pattern.compile("(\\d{1,18}) (\\S+):(\\d{1,5}) (accepting|closed) " + LIST + " " + LIST + "(?: .*)?");
+    private static final Pattern TEXT = Pattern.compile(
+            "\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " " + LIST + " (?:-|(\\d{1,9})>(\\S+))(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
-    private static final NodeLine UNREADABLE = new NodeLine(0, "", 0, false, new TreeMap<>(), new TreeMap<>());
+    private static final NodeLine UNREADABLE =
+            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null);
+
+    /** A shard that its owner will hand over as soon as the target is prepared. */
+    record Offer(int shard, String target) {}
 
     static NodeLine of(String text) {
         Matcher parts = TEXT.matcher(text);
         return parts.matches()
                 ? new NodeLine(
-                        Long.parseLong(parts.group(1)),
-                        parts.group(2),
-                        Integer.parseInt(parts.group(3)),
-                        parts.group(4).equals("accepting"),
+                        parts.group(1),
+                        parts.group(2).equals("accepting"),
+                        shards(parts.group(3)),
+                        shards(parts.group(4)),
                         shards(parts.group(5)),
-                        shards(parts.group(6)))
+                        parts.group(6) == null ? null : new Offer(Integer.parseInt(parts.group(6)), parts.group(7)))
                 : UNREADABLE;
     }
 
@@ -65,19 +75,21 @@ record NodeLine(
                         .collect(Collectors.joining(","));
     }
 
-    String text() {
-        return beat + " " + host + ":" + port + " " + (accepting ? "accepting" : "closed") + " " + text(serving) + " "
-                + text(changing);
+    String text(long beat) {
+        return String.join(
+                " ",
+                Long.toString(beat),
+                url,
+                accepting ? "accepting" : "closed",
+                text(serving),
+                text(changing),
+                text(prepared),
+                offer == null ? "-" : offer.shard + ">" + offer.target);
     }
 
-    /** URL of the node's server for a shard. */
-    String url(int shard) {
-        return url(host, port, shard);
-    }
-
-    /** @param port port of shard 0's server */
-    static String url(String host, int port, int shard) {
-        return "http://" + host + ":" + (port + shard);
+    /** True if two lines differ in nothing but the number of the heartbeat. */
+    static boolean saySame(String one, String other) {
+        return one.substring(one.indexOf(' ') + 1).equals(other.substring(other.indexOf(' ') + 1));
     }
 
     boolean serves(int shard, long epoch) {

@@ -105,13 +105,13 @@ final class Owners {
         return sinceMs < 0 ? 0 : members.watchedMs() - sinceMs;
     }
 
-    /** URL of the server that serves a shard on another node; empty if there is none, or if it doesn't seem to live. */
+    /** URL of the node that serves a shard; empty if there is none, or if it doesn't seem to live. */
     String url(int shard) {
         Owner owner = of(shard);
         NodeLine line = members.line(owner.node());
         boolean serves = line != null && line.serves(shard, owner.epoch());
         return line != null && serves && !members.isDead(owner.node()) && !members.isRefusing(owner.node())
-                ? line.url(shard)
+                ? line.url()
                 : "";
     }
 
@@ -126,9 +126,9 @@ final class Owners {
                                 : !line.serving().containsKey(shard));
     }
 
-    /** True if all shards are served. */
+    /** True if all shards are served by nodes that live. */
     boolean areServed() {
-        return IntStream.range(0, shards.size()).allMatch(this::isServed);
+        return IntStream.range(0, shards.size()).noneMatch(shard -> url(shard).isEmpty());
     }
 
     private boolean isServed(int shard) {

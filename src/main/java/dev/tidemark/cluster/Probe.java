@@ -5,17 +5,18 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import java.net.ConnectException;
+import java.net.URI;
 
 /** Finds out that nobody listens on an address any more. */
 @FunctionalInterface
 public interface Probe {
     /** True if the address refuses a connection; false if it accepts one, or gives no answer. */
-    Future<Boolean> refuses(String host, int port);
+    Future<Boolean> refuses(String url);
 
     /** Makes real connections, and closes them at once. */
     static Probe tcp(Vertx vertx) {
         NetClient client = vertx.createNetClient(new NetClientOptions().setConnectTimeout(500));
-        return (host, port) -> client.connect(port, host)
+        return url -> client.connect(URI.create(url).getPort(), URI.create(url).getHost())
                 .compose(socket -> socket.close().map(false))
                 .recover(error -> Future.succeededFuture(error instanceof ConnectException
                         && String.valueOf(error.getMessage()).contains("refused")));

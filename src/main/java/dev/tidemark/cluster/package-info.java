@@ -1,4 +1,4 @@
-/** Clusters: the owners of their shards, and the fronts that forward requests. */
+/** Clusters: the owners of their shards, and the shards of this node as one server. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.cluster;

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *   3 append  to the archive
  *   4 force   every file touched, and the directory for a new one
  *   5 publish W
- *   6 copy    W to Redis, best effort
+ *   6 copy    W to Redis, best effort, and with {@code tier.required} never above S
  *   7 trim    what retention wants gone, never above W, and with {@code tier.required} never above S
  * </pre>
  *
@@ -294,15 +294,20 @@ class FoldCycle {
 
     /**
      * Copies W to Redis. Only one copy is under way at a time, so that none overtakes a later one. The next copy has the W of its own time.
+     * With a required tier the copy stays at S, because a successor with an empty disk has to fold everything above S again.
      */
     void copySeam(StreamFold fold) {
         if (fold.copying) {
             fold.copyAgain = true;
             return;
         }
+        Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
+        if (kept.equals(Position.ZERO)) {
+            return;
+        }
         fold.copying = true;
         fold.copyAgain = false;
-        trimmer.copySeam(fold.stream.id(), fold.archive.watermark()).onComplete(copied -> {
+        trimmer.copySeam(fold.stream.id(), kept).onComplete(copied -> {
             fold.copying = false;
             if (copied.failed()) {
                 LOG.debug("the seam wasn't copied to Redis: {}", copied.cause().getMessage());

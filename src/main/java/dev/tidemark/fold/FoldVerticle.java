@@ -91,6 +91,15 @@ final class FoldVerticle extends VerticleBase {
         return ports.keepers().seal(stream).compose(frontier -> onFold(promise -> join(of(stream), promise, true)));
     }
 
+    void copySeam(LiveStream stream) {
+        context.runOnContext(nothing -> {
+            StreamFold fold = folds.get(stream.id());
+            if (fold != null && !stream.isDeleted()) {
+                cycle.copySeam(fold);
+            }
+        });
+    }
+
     FoldStatus status(LiveStream stream) {
         StreamFold fold = folds.get(stream.id());
         return fold == null ? FoldStatus.NONE : fold.status();

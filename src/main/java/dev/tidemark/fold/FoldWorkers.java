@@ -63,6 +63,11 @@ public final class FoldWorkers implements Folds, ArchivedState {
         lanes.forEach(FoldVerticle::end);
     }
 
+    /** Copies the seam of a stream to Redis again, because its safe mark has moved. */
+    public void copySeam(LiveStream stream) {
+        of(stream.id()).copySeam(stream);
+    }
+
     /** The worker that handles a stream. */
     FoldVerticle of(StreamId stream) {
         return lanes.get(Math.floorMod(stream.name().hashCode(), lanes.size()));

@@ -64,7 +64,7 @@ final class AppendRoute {
                     rescueLate,
                     producer,
                     expectedEnd,
-                    exchange.peer.identity,
+                    exchange.peer.identity(),
                     archived,
                     mayImport);
             boolean array = body.length() > 0 && body.getByte(0) == '[';

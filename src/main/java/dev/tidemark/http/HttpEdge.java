@@ -12,10 +12,9 @@ import dev.tidemark.http.exchange.RequestDecoder;
 import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowRoutes;
+import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
-import dev.tidemark.ingest.Ingest;
-import dev.tidemark.read.Reads;
-import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpRequestDecoder;
@@ -61,26 +60,26 @@ public final class HttpEdge extends VerticleBase {
     private final Admission admission;
     private final FollowRoutes follow;
     private final Routes routes;
+    private final Front.@Nullable Options cluster;
     private final IdentityHashMap<HttpConnection, ClientConnection> peers = new IdentityHashMap<>();
 
     private volatile @Nullable HttpServer server;
+    private @Nullable Front front;
     private boolean stopping;
-    /** The timer of the next tick, if there is one. */
-    private long timer = -1;
+    private Runnable cancelTick = () -> {};
     /** Number of ticks since the last request. */
     private int quietTicks = QUIET_TICKS_MAX;
 
     /**
      * An edge for one event loop. Several edges may share a port.
      *
+     * @param cluster null for a server of its own
      * @throws IllegalArgumentException naming an option that is wrong
      */
     public HttpEdge(
             Vertx vertx,
-            Ingest ingest,
-            Reads reads,
-            FoldRequests folds,
-            Health health,
+            Backend backend,
+            Front.@Nullable Options cluster,
             HttpOptions options,
             BodyMemory bodies,
             Connections connections,
@@ -88,14 +87,15 @@ public final class HttpEdge extends VerticleBase {
             ClientLimits limits,
             Clock clock) {
         this.options = options;
+        this.cluster = cluster;
         this.clock = clock;
         this.bodies = bodies;
         this.connections = connections;
         this.access = access;
         this.limits = limits;
         admission = new Admission(options);
-        follow = new FollowRoutes(reads, limits, options, clock);
-        routes = new Routes(vertx, ingest, reads, folds, health, follow, options.limits(), figures, clock);
+        follow = new FollowRoutes(backend.reads(), limits, options, clock);
+        routes = new Routes(vertx, backend, follow, options.limits(), figures, clock);
     }
 
     public BodyMemory bodies() {
@@ -114,6 +114,7 @@ public final class HttpEdge extends VerticleBase {
 
     @Override
     public Future<?> start() {
+        front = cluster == null ? null : new Front(vertx, cluster, options, clock);
         HttpServer starting = vertx.createHttpServer(serverOptions());
         server = starting;
         starting.connectionHandler(this::connected);
@@ -155,7 +156,7 @@ public final class HttpEdge extends VerticleBase {
 
     private void connected(HttpConnection connection) {
         ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), clock);
-        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !follow.makesRoom()) {
+        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !makesRoom()) {
             var unused = peer.channel.close();
             return;
         }
@@ -172,6 +173,17 @@ public final class HttpEdge extends VerticleBase {
         connection.exceptionHandler(e -> LOG.atLevel(e instanceof Error ? Level.ERROR : Level.DEBUG)
                 .setCause(e)
                 .log("a connection failed"));
+    }
+
+    private boolean makesRoom() {
+        return follow.makesRoom() || (front != null && front.makesRoom());
+    }
+
+    /** True while a request or a subscription is under way. */
+    private boolean isBusy() {
+        return follow.isBusy()
+                || (front != null && front.isBusy())
+                || peers.values().stream().anyMatch(ClientConnection::busy);
     }
 
     /** Offers compression as Vert.x would have done, but limits the size that a client's message may expand to. */
@@ -191,8 +203,10 @@ public final class HttpEdge extends VerticleBase {
             peer.tick(nowNs);
         }
         follow.tick(nowNs);
-        boolean busy = follow.isBusy() || peers.values().stream().anyMatch(ClientConnection::busy);
-        quietTicks = busy ? 0 : quietTicks + 1;
+        if (front != null) {
+            front.tick(nowNs);
+        }
+        quietTicks = isBusy() ? 0 : quietTicks + 1;
         if (quietTicks < QUIET_TICKS_MAX) {
             tickIn(TICK_MS);
         } else if (!peers.isEmpty()) {
@@ -201,13 +215,13 @@ public final class HttpEdge extends VerticleBase {
     }
 
     private void tickIn(long ms) {
-        timer = vertx.setTimer(ms, id -> tick());
+        cancelTick = Beats.next(context, ms, this::tick);
     }
 
     /** Ticks at the usual pace again after a quiet time. */
     private void tickSoon() {
         if (quietTicks >= QUIET_TICKS_MAX) {
-            vertx.cancelTimer(timer);
+            cancelTick.run();
             tickIn(TICK_MS);
         }
         quietTicks = 0;
@@ -222,13 +236,24 @@ public final class HttpEdge extends VerticleBase {
         }
         exchange.guard(() -> {
             exchange.target = RequestTarget.parse(request.uri());
-            if (stopping && !Routes.answersWhileStopping(exchange)) {
+            if (stopping && front == null && !Routes.answersWhileStopping(exchange)) {
                 exchange.refuseAndClose(ProblemJson.of(
                         Problem.unavailable(Problem.Stored.NO, "the server is stopping; nothing was stored")));
-            } else if (admission.admits(exchange)) {
+            } else if (admission.admits(exchange) && !isForwarded(exchange)) {
                 routes.handle(exchange);
             }
         });
+    }
+
+    /** A node that stops still forwards, but each answer is the last of its connection. So clients move on without an error. */
+    private boolean isForwarded(Exchange exchange) {
+        if (front == null) {
+            return false;
+        }
+        if (stopping) {
+            exchange.peer.closeSoon();
+        }
+        return front.takes(exchange);
     }
 
     /** Begins an exchange; null if its connection takes no further request. */
@@ -277,9 +302,11 @@ public final class HttpEdge extends VerticleBase {
 
     private void awaitQuiet(Promise<Void> quiet, long sinceNs) {
         long passedMs = (clock.monotonicNs() - sinceNs) / 1_000_000;
-        boolean busy = follow.isBusy()
-                || peers.values().stream().anyMatch(ClientConnection::busy)
-                || (!peers.isEmpty() && passedMs < options.timeouts().partMs());
+        if (front != null) {
+            front.stop();
+        }
+        boolean busy =
+                isBusy() || (!peers.isEmpty() && passedMs < options.timeouts().partMs());
         if (!busy || passedMs >= options.timeouts().closeMs()) {
             quiet.complete();
         } else {

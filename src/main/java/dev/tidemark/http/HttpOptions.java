@@ -41,6 +41,21 @@ public record HttpOptions(
         allowedOrigins = List.copyOf(allowedOrigins);
     }
 
+    /** The options of the listener for other nodes. Their requests have some more headers than those of their clients. */
+    public HttpOptions forNodes(String nodeHost, int nodePort) {
+        return new HttpOptions(
+                nodeHost,
+                nodePort,
+                List.of(),
+                List.of(),
+                limits,
+                2 * headerBytesMax,
+                subscriberBufferBytes,
+                webSocketCompression,
+                null,
+                timeouts);
+    }
+
     /**
      * Time limits in milliseconds.
      *
@@ -51,7 +66,7 @@ public record HttpOptions(
      * @param pingMs interval of WebSocket pings
      * @param pongMs time in which a ping must be answered
      * @param closeMs time that a shutdown, or the closing of one WebSocket, may take
-     * @param partMs time for which a shutdown leaves idle connections open, so that a request under way is refused and not cut off
+     * @param partMs time for which a shutdown leaves idle connections open, so that a request under way is answered and not cut off
      */
     public record Timeouts(
             long idleMs,

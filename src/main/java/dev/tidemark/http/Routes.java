@@ -9,9 +9,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.follow.FollowRoutes;
-import dev.tidemark.ingest.Ingest;
 import dev.tidemark.read.Reads;
-import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -43,21 +41,13 @@ final class Routes {
     /** The request that the router looks at now. */
     private @Nullable Exchange current;
 
-    Routes(
-            Vertx vertx,
-            Ingest ingest,
-            Reads reads,
-            FoldRequests folds,
-            Health health,
-            FollowRoutes follow,
-            Limits limits,
-            HttpFigures figures,
-            Clock clock) {
-        append = new AppendRoute(ingest, limits, figures, clock);
+    Routes(Vertx vertx, Backend backend, FollowRoutes follow, Limits limits, HttpFigures figures, Clock clock) {
+        Reads reads = backend.reads();
+        append = new AppendRoute(backend.ingest(), limits, figures, clock);
         read = new ReadRoutes(reads, follow, limits);
         router = Router.router(vertx);
-        StreamRoutes streams = new StreamRoutes(ingest, reads, folds);
-        HealthRoutes server = new HealthRoutes(health, files);
+        StreamRoutes streams = new StreamRoutes(backend.ingest(), reads, backend.folds());
+        HealthRoutes server = new HealthRoutes(backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", read::tail, HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", read::range, HttpMethod.GET, HttpMethod.HEAD);

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
@@ -10,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Appends;
@@ -301,7 +303,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
     /** A keeper on an event loop of its own. */
     private static final class KeeperVerticle extends VerticleBase {
         private final Keeper keeper;
-        private long timer = -1;
+        private Runnable cancelTick = () -> {};
 
         KeeperVerticle(Keeper keeper) {
             this.keeper = keeper;
@@ -315,8 +317,8 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         }
 
         private void awaitTick() {
-            vertx.cancelTimer(timer);
-            timer = vertx.setTimer(keeper.pauseMs(), fired -> tick());
+            cancelTick.run();
+            cancelTick = Beats.next(context, keeper.pauseMs(), this::tick);
         }
 
         private void tick() {

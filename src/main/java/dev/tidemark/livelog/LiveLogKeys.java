@@ -13,6 +13,7 @@ import dev.tidemark.event.id.StripeId;
  * <pre>
  *   tidemark:owner                                    string  id of the data directory that owns the prefix
  *   tidemark:streams                                  hash    stream name -> description (a copy)
+ *   tidemark:deleted                                  hash    generation -> tombstone, only in a shard
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:live    stream  the live log of a stripe
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:quarantine  stream  what others put into the live log
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:live:&lt;time>:quarantine  stream  what stood in the place of the live log
@@ -54,6 +55,11 @@ public record LiveLogKeys(String prefix) {
     /** Key of the registry of streams. */
     public String streams() {
         return prefix + ":streams";
+    }
+
+    /** Key of a shard's deleted streams of which something may be left. */
+    public String deleted() {
+        return prefix + ":deleted";
     }
 
     /** Key of the nodes of a cluster. */

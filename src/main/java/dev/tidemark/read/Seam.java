@@ -9,7 +9,7 @@ import java.util.List;
  * The place where a stream's archive ends and its live log begins. A position is {@link Position#ZERO} if there is no such event.
  *
  * @param earliest oldest event that can still be given
- * @param watermark W
+ * @param watermark W; in a shard of a cluster, only as far as the tier has the events
  * @param firstLive oldest event in the live log
  * @param frontier position up to which order is final
  * @param tail newest acknowledged event

@@ -26,6 +26,12 @@ final class RetentionRound {
     /** Time until the next look at a stream whose fold has failed, and isn't to be tried again at once. */
     static final long BACKOFF_LOOK_MS = 200;
 
+    /**
+     * Time until the next look at a stream whose trim has removed nothing. The fold trims older events in steps, so a live log may stay a
+     * little above its window until more events come.
+     */
+    static final long IN_VAIN_LOOK_MS = 5_000;
+
     private final Folds folds;
     private final RetentionBeat beat;
     private final Clock clock;
@@ -112,10 +118,12 @@ final class RetentionRound {
         long leftMs = leftMs(stream, status);
         if (closedAndDue || leftMs <= 0 || beat.isDue(stream, status)) {
             asked.add(stream);
+            long lastOrdinal = stream.snapshot().lastOrdinal();
             Future<?> fold = open && beat.foldsAtOnce() ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {
                 asked.remove(stream);
-                lookIn(stream, ended.succeeded() ? 0 : BACKOFF_LOOK_MS);
+                long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_LOOK_MS : 0;
+                lookIn(stream, ended.succeeded() ? nextMs : BACKOFF_LOOK_MS);
             });
         } else if (open) {
             long nextMs = beat.nextLookMs(stream, status);
@@ -124,6 +132,16 @@ final class RetentionRound {
                 lookIn(stream, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
             }
         }
+    }
+
+    /** True if a fold has changed nothing, and the next look would only ask for the same trim again. */
+    private boolean wasInVain(LiveStream stream, FoldStatus before, long lastOrdinal) {
+        FoldStatus now = folds.status(stream);
+        return now.retryAtNs() == 0
+                && now.firstLive().equals(before.firstLive())
+                && before.archivedOrdinal() == lastOrdinal
+                && stream.snapshot().lastOrdinal() == lastOrdinal
+                && beat.isDue(stream, now);
     }
 
     /**

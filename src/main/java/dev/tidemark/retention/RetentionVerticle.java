@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Folds;
@@ -23,9 +24,11 @@ import java.util.function.Supplier;
 public final class RetentionVerticle extends VerticleBase implements FoldRequests {
     private static final long BEAT_MS = 100;
     /** The beat while nothing changes and no time comes, so that an idle server is woken seldom. New work is seen that much later. */
-    private static final long BEAT_MS_IDLE = 300;
+    private static final long BEAT_MS_IDLE = 250;
     /** Interval at which Redis is asked how full it is. */
     private static final long MEMORY_LOOK_MS = 500;
+    /** The same while Redis has no limit, and so is never full. */
+    private static final long MEMORY_LOOK_MS_UNLIMITED = 2_000;
     /** Interval at which archives are looked at that may hold too much. */
     private static final long PRUNE_MS = 2_000;
     /** Number of closed streams that one look opens in order to trim them. */
@@ -68,13 +71,13 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     @Override
     public Future<?> start() {
         beatIn(BEAT_MS);
-        vertx.setTimer(MEMORY_LOOK_MS, timer -> lookAtMemory());
+        Beats.next(context, MEMORY_LOOK_MS, this::lookAtMemory);
         vertx.setPeriodic(PRUNE_MS, timer -> prunes.run(streams.view()));
         return Future.succeededFuture();
     }
 
     private void beatIn(long ms) {
-        vertx.setTimer(ms, timer -> {
+        Beats.next(context, ms, () -> {
             boolean idle = true;
             try {
                 idle = !round.run(streams.takeChanged());
@@ -92,7 +95,8 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             if (foldsAtOnce.getAsBoolean()) {
                 lookAtAll();
             }
-            vertx.setTimer(MEMORY_LOOK_MS, timer -> lookAtMemory());
+            boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !foldsAtOnce.getAsBoolean();
+            Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : MEMORY_LOOK_MS, this::lookAtMemory);
         });
     }
 

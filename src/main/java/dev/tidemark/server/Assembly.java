@@ -10,7 +10,9 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.FoldPorts;
 import dev.tidemark.fold.FoldWorkers;
@@ -37,6 +39,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.health.DiskWatch;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.security.SecureRandom;
@@ -69,7 +72,8 @@ public final class Assembly implements ArchivedState {
             StreamRecords.Listing listing,
             Archive archive,
             IdReservation ids,
-            AccessControl access) {}
+            AccessControl access,
+            @Nullable TierOwner tierOwner) {}
 
     private final Vertx vertx;
     private final Configuration configuration;
@@ -127,7 +131,9 @@ public final class Assembly implements ArchivedState {
                 stream -> store.archive(stream.id()).count());
         streams = new StreamDirectory(
                 keepers,
-                store,
+                tier != null && configuration.start().isShard()
+                        ? new ShardStreamStore(vertx, store, liveLog, tier)
+                        : store,
                 sources,
                 configuration.streamDefaults(),
                 configuration.get(ConfigurationKey.STREAMS_AUTO_CREATE),
@@ -237,7 +243,18 @@ public final class Assembly implements ArchivedState {
     /** {@code ack=archived}: asks the fold until the watermark has reached the events. */
     private Future<Void> archived(LiveStream stream, Position through) {
         return fold.foldAll(stream)
-                .compose(watermark ->
-                        watermark.isBefore(through) ? archived(stream, through) : Future.succeededFuture());
+                .compose(watermark -> watermark.isBefore(through) ? archived(stream, through) : kept(stream, through));
+    }
+
+    private Future<Void> kept(LiveStream stream, Position through) {
+        return tier == null ? Future.succeededFuture() : tier.keep(stream, through);
+    }
+
+    /** Folds a stream for a client; returns a watermark that no later answer falls below. */
+    Future<Position> foldNow(StreamName name) {
+        LiveStream stream = streams.find(name);
+        return stream == null
+                ? Future.failedFuture(Problem.noStream(name))
+                : retention.foldNow(name).compose(folded -> kept(stream, folded).map(folded));
     }
 }

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.fold.Orphans;
 import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -14,6 +15,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class BackgroundWork implements Orphans.Ports {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundWork.class);
     private static final long DISK_LOOK_MS = 1_000;
-    private static final long ACCESS_LOOK_MS = 1_000;
+
     private static final long AUDIT_BEAT_MS = 500;
     private static final long TIER_BEAT_MS = 1_000;
     private static final long SURVEY_MS = 10_000;
@@ -37,6 +39,9 @@ final class BackgroundWork implements Orphans.Ports {
     private static final long SURVEY_PAUSE_MS = 20;
     /** Time in which the first clients have their streams opened before those of dead processes are folded. */
     private static final long ORPHANS_MS = 2_000;
+
+    /** Longest pause that may be cut short, to share a beat with other work. */
+    private static final long BEAT_MS_MAX = 1_000;
 
     private static final long END_MS = 5_000;
 
@@ -68,18 +73,17 @@ final class BackgroundWork implements Orphans.Ports {
                 idleAfterMs,
                 "the files of idle streams can't be closed",
                 () -> onWorker(parts.found.archive()::closeUnused));
-        every(
-                ACCESS_LOOK_MS,
-                "tokens and certificates can't be read again",
-                () -> onWorker(() -> {
-                    parts.found.access().look();
-                    parts.edges.lookAtCertificates();
-                }));
+        if (!parts.edges.view().isEmpty()) {
+            every(
+                    Edges.FILES_LOOK_MS,
+                    "tokens and certificates can't be read again",
+                    () -> onWorker(parts.edges::lookAtFiles));
+        }
         every(SURVEY_MS, "the archives can't be looked at", () -> survey(new ArrayDeque<>(parts.streams.view())))
                 .onSuccess(surveyed -> tellOfMissingFiles());
         TierParts tier = parts.tier;
         if (tier != null) {
-            every(TIER_BEAT_MS, "the tier can't be written", tier::beat);
+            every(TIER_BEAT_MS, "the tier can't be written", () -> awaited(tier.beat()));
         }
         RedisLiveLog liveLog = parts.found.live().liveLog();
         List<LiveStream> known = List.copyOf(parts.streams.view());
@@ -101,18 +105,20 @@ final class BackgroundWork implements Orphans.Ports {
         return work.get()
                 .onFailure(failure -> LOG.warn("{}: {}", failed, failure.getMessage()))
                 .transform(done -> {
-                    vertx.setTimer(pauseMs, timer -> every(pauseMs, failed, work));
+                    if (pauseMs <= BEAT_MS_MAX) {
+                        Beats.next(vertx.getOrCreateContext(), pauseMs, () -> every(pauseMs, failed, work));
+                    } else {
+                        vertx.setTimer(pauseMs, timer -> every(pauseMs, failed, work));
+                    }
                     return Future.succeededFuture();
                 });
     }
 
     private Future<?> onWorker(Runnable task) {
-        Future<?> run = vertx.executeBlocking(
-                () -> {
-                    task.run();
-                    return null;
-                },
-                false);
+        return awaited(vertx.executeBlocking(Executors.callable(task), false));
+    }
+
+    private Future<?> awaited(Future<?> run) {
         underWay.add(run);
         return run.onComplete(ended -> underWay.remove(run));
     }

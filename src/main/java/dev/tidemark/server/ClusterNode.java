@@ -1,11 +1,14 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.cluster.Front;
 import dev.tidemark.cluster.Node;
+import dev.tidemark.cluster.NodeHealth;
+import dev.tidemark.cluster.NodeStreams;
 import dev.tidemark.cluster.Probe;
-import dev.tidemark.edge.Connections;
+import dev.tidemark.http.Backend;
+import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.forward.Front;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
@@ -14,6 +17,7 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.health.ProcessMetrics;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -21,11 +25,9 @@ import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 
-/** A node of a cluster: servers for the shards that it owns, and a front that takes all requests. */
+/** A node of a cluster: servers for the shards that it owns, a port for clients, and one for other nodes. */
 final class ClusterNode implements Service {
     private static final long LOOK_MS = 20;
     /** Longest wait of a start for the shards. Requests for those that still have no server wait by themselves. */
@@ -34,17 +36,17 @@ final class ClusterNode implements Service {
     private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
-    private final List<Front> fronts = new ArrayList<>();
-    private final List<Future<String>> deployments = new CopyOnWriteArrayList<>();
+
     private final LocalShards shards;
     private final StartSteps steps;
     private final String name;
+    private volatile int port;
 
     ClusterNode(Vertx vertx, Configuration configuration, Clock clock) {
         this.vertx = vertx;
         this.configuration = configuration;
         this.clock = clock;
-        shards = new LocalShards(configuration, clock);
+        shards = new LocalShards(vertx, configuration, clock);
         steps = new StartSteps(vertx);
         steps.undoBy(shards::close);
         name = name(configuration.get(ConfigurationKey.CLUSTER_NODE));
@@ -60,13 +62,17 @@ final class ClusterNode implements Service {
 
     @Override
     public int port() {
-        return fronts.isEmpty() ? 0 : fronts.get(0).port();
+        return port;
     }
 
     @Override
     public String url() {
+        return url(configuration.get(ConfigurationKey.HTTP_HOST));
+    }
+
+    private String url(String host) {
         boolean tls = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CERTIFICATE) != null;
-        return (tls ? "https://" : "http://") + configuration.get(ConfigurationKey.HTTP_HOST) + ":" + port();
+        return (tls ? "https://" : "http://") + host + ":" + port;
     }
 
     @Override
@@ -75,9 +81,8 @@ final class ClusterNode implements Service {
                 .compose(locked -> shards.rehearse(locked.id()))
                 .compose(steps::unlessStopping)
                 .compose(rehearsed -> loop())
-                .compose(this::join)
-                .compose(node ->
-                        shardsAreServed(node, clock.monotonicNs() + SHARDS_NS).compose(served -> openFronts(node))));
+                .compose(this::newNode)
+                .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports))));
     }
 
     @Override
@@ -100,18 +105,17 @@ final class ClusterNode implements Service {
         return loop.future();
     }
 
-    private Future<Node> join(EventLoop loop) {
+    private Future<Node> newNode(EventLoop loop) {
         RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
         RedisSettings settings = LiveLogParts.settings(configuration, address);
         RedisSettings redis = settings.withKeys(settings.keys().inOneSlot());
         RedisClusterTable table = new RedisClusterTable(vertx, redis, clock);
         steps.undoBy(table::close);
-        HostAndPort listen = HostAndPort.parseAuthority(configuration.get(ConfigurationKey.CLUSTER_LISTEN), -1);
+
         Node node = new Node(
                 new Node.Options(
                         Node.newId(name),
-                        listen.host(),
-                        listen.port(),
+                        configuration.nodeUrl().toString(),
                         configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                         configuration.get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
                 table,
@@ -119,11 +123,46 @@ final class ClusterNode implements Service {
                 Probe.tcp(vertx),
                 loop,
                 clock);
+        String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with " + node.shards()
+                + " shards, checksum of the secret "
+                + (configuration.get(ConfigurationKey.CLUSTER_SECRET).hashCode() & 0xffff);
+        return table.agree(terms).map(agreed -> {
+            if (!agreed.equals(terms)) {
+                throw new IllegalStateException("cluster.name, cluster.shards and cluster.secret: this node is set to '"
+                        + terms + "', but the Redis prefix belongs to '" + agreed
+                        + "'; use the settings of the other nodes, or another redis.prefix and tier.url."
+                        + " To change the secret, stop all nodes and delete the key "
+                        + redis.keys().owner());
+            }
+            return node;
+        });
+    }
+
+    /** Everything behind the node's two ports. */
+    private record Ports(Edges edges, Backend backend, HttpOptions options) {}
+
+    /** Blocks. */
+    private Ports newPorts(Node node) throws IOException {
+        Edges edges = new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
+        NodeStreams streams = new NodeStreams(shards.served(), node.shards());
+        Health health = new NodeHealth(vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, clock);
+        return new Ports(edges, new Backend(streams, streams, streams, health), Edges.httpOptions(configuration));
+    }
+
+    /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */
+    private Future<Void> join(Node node, Ports ports) {
+        HostAndPort listen = HostAndPort.parseAuthority(configuration.get(ConfigurationKey.CLUSTER_LISTEN), -1);
+        port = ports.options.port();
         steps.undoBy(node::end);
-        steps.undoBy(this::closeFronts);
-        steps.undoBy(node::leave);
-        node.start();
-        return Future.succeededFuture(node);
+        steps.undoBy(ports.edges::undeploy);
+        return open(node, ports, ports.options.forNodes(listen.host(), listen.port()), true)
+                .compose(open -> open(node, ports, ports.options, false))
+                .compose(open -> {
+                    steps.undoBy(node::leave);
+                    node.start();
+                    watchFiles(ports.edges);
+                    return shardsAreServed(node, clock.monotonicNs() + SHARDS_NS);
+                });
     }
 
     private Future<Void> shardsAreServed(Node node, long untilNs) {
@@ -135,31 +174,30 @@ final class ClusterNode implements Service {
         return Future.succeededFuture();
     }
 
-    private Future<?> closeFronts() {
-        return Future.join(deployments.stream()
-                .map(deployed -> deployed.compose(vertx::undeploy))
-                .toList());
-    }
-
-    private Future<Void> openFronts(Node node) {
-        HttpOptions options;
-        try {
-            options = Edges.httpOptions(configuration);
-        } catch (IOException e) {
-            return Future.failedFuture(e);
-        }
-        Connections connections = Edges.connections(configuration, clock);
-        for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-            Front front =
-                    new Front(node, options, connections, configuration.get(ConfigurationKey.CLUSTER_HOLD), clock);
-            fronts.add(front);
-            deployments.add(vertx.deployVerticle(front));
-        }
-        return Future.all(List.copyOf(deployments))
-                .<Void>mapEmpty()
+    private Future<Void> open(Node node, Ports ports, HttpOptions options, boolean forNodes) {
+        String host = ports.options.host();
+        String own = url(
+                host.equals("0.0.0.0") || host.contains(":")
+                        ? configuration.nodeUrl().getHost()
+                        : host);
+        Front.Options front = new Front.Options(
+                node,
+                configuration.get(ConfigurationKey.CLUSTER_SECRET),
+                configuration.get(ConfigurationKey.CLUSTER_HOLD),
+                own,
+                forNodes);
+        return ports.edges
+                .deploy(ports.backend, front, options)
                 .recover(failure -> Future.failedFuture(new IllegalStateException(
                         options.host() + ":" + options.port() + " can't be listened on (" + failure.getMessage()
-                                + "); choose another port with --port",
+                                + "); choose another port with " + (forNodes ? "cluster.listen" : "--port"),
                         failure)));
+    }
+
+    private void watchFiles(Edges edges) {
+        vertx.setTimer(
+                Edges.FILES_LOOK_MS,
+                timer -> vertx.executeBlocking(Executors.callable(edges::lookAtFiles), false)
+                        .onComplete(looked -> watchFiles(edges)));
     }
 }

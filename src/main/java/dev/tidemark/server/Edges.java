@@ -3,15 +3,16 @@ package dev.tidemark.server;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.ChangedFile;
+import dev.tidemark.access.JwtOptions;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
-import dev.tidemark.http.Health;
+import dev.tidemark.http.Backend;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
-import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.ScanCursors;
@@ -44,8 +45,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP edges of a server, one for each processor, all on one port. A shard has one edge. The same goes for the edges for Redis clients,
- * if there is a port for these. {@link Lifecycle} deploys them last and ends them first. Any thread.
+ * The HTTP edges of a server, one for each processor, all on one port. The same goes for the edges for Redis clients, if there is a port for these,
+ * and for those for other nodes. Edges are deployed last and end first. Any thread.
  */
 public final class Edges {
     private static final Logger LOG = LoggerFactory.getLogger(Edges.class);
@@ -66,9 +67,15 @@ public final class Edges {
     /** Number of connections that are always allowed, however low the limit for open files is. */
     private static final int CONNECTIONS_MIN = 100;
 
+    /** Pause between two calls of {@link #lookAtFiles}. */
+    static final long FILES_LOOK_MS = 1_000;
+
     private static final int FREE_PORT_TRIES = 100;
-    /** Time for which the server of a shard that moves waits for its clients. Meanwhile, the shard can't come back to this node. */
-    private static final long SHARD_CLOSE_MS = 1_000;
+    /** Time for which a node that stops keeps idle connections, so that their next answers can say that they are the last. */
+    private static final long NODE_PART_MS = 1_000;
+
+    /** Divisor of the connections that a node's machine bears: there are those of clients, those from other nodes, and those to them. */
+    private static final int NODE_PART = 3;
     /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
     private static final int RESP_PART = 4;
 
@@ -80,6 +87,10 @@ public final class Edges {
     private final AccessControl access;
     private final Clock clock;
     private final List<ChangedFile> certificates;
+    private final BodyMemory bodies;
+    private final ConnectionMemory waiting;
+    private final ConnectionMemory events;
+    private final ClientLimits limits;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
@@ -88,12 +99,35 @@ public final class Edges {
         this.configuration = configuration;
         this.access = access;
         this.clock = clock;
+        bodies = new BodyMemory(bodiesBytesMax(configuration), clock);
+        limits = new ClientLimits(
+                configuration.get(ConfigurationKey.LIMITS_SUBSCRIPTIONS),
+                configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
+                clock);
+        waiting = connectionMemory(clock);
+        events = eventMemory(configuration, clock);
         this.certificates = Stream.of(
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,
                         ConfigurationKey.HTTP_TLS_KEY,
                         ConfigurationKey.HTTP_TLS_CLIENT_CA)
                 .map(key -> new ChangedFile(configuration.fileOrNull(key)))
                 .toList();
+    }
+
+    /** Reads the files of tokens and keys. Blocks. */
+    static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
+        Path keys = configuration.fileOrNull(ConfigurationKey.AUTH_JWT_JWKS);
+        Path file = keys == null ? configuration.fileOrNull(ConfigurationKey.AUTH_JWT_KEY) : keys;
+        int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
+        JwtOptions jwt = file == null
+                ? null
+                : new JwtOptions(
+                        file,
+                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_ISSUER),
+                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_AUDIENCE),
+                        leewaySeconds,
+                        configuration.get(ConfigurationKey.AUTH_JWT_CLAIM));
+        return new AccessControl(configuration.fileOrNull(ConfigurationKey.AUTH_TOKENS_FILE), jwt, vertx, clock);
     }
 
     /** The port that the edges listen on; 0 before that. */
@@ -106,7 +140,7 @@ public final class Edges {
         return Collections.unmodifiableList(edges);
     }
 
-    Future<Void> deploy(Assembly parts, Health health) {
+    Future<Void> deploy(Assembly parts, Backend backend) {
         HttpOptions options;
         RespOptions respOptions;
         try {
@@ -115,44 +149,38 @@ public final class Edges {
         } catch (IOException e) {
             return Future.failedFuture(e);
         }
-        BodyMemory bodies = new BodyMemory(bodiesBytesMax(), clock);
-        StreamIngest ingest = parts.ingest();
+
         int connectionsMax = connectionsMax(configuration);
         int respMax = respOptions == null ? 0 : Math.max(1, connectionsMax / RESP_PART);
-        ConnectionMemory waiting = connectionMemory(clock);
-        ConnectionMemory events = eventMemory(configuration, clock);
+
         Connections connections = new Connections(Math.max(1, connectionsMax - respMax), waiting, events);
-        ClientLimits limits = new ClientLimits(
-                configuration.get(ConfigurationKey.LIMITS_SUBSCRIPTIONS),
-                configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
-                clock);
-        List<Future<String>> deployments = new ArrayList<>();
-        int loops = configuration.start().isShard() ? 1 : Runtime.getRuntime().availableProcessors();
-        for (int i = 0; i < loops; i++) {
-            HttpEdge edge = new HttpEdge(
-                    vertx,
-                    ingest,
-                    parts.reads,
-                    parts.retention,
-                    health,
-                    options,
-                    bodies,
-                    connections,
-                    access,
-                    limits,
-                    clock);
-            edges.add(edge);
-            deployments.add(vertx.deployVerticle(edge, new DeploymentOptions()));
-        }
+        List<Future<?>> deployments = new ArrayList<>();
+        deployments.add(deployHttp(Runtime.getRuntime().availableProcessors(), backend, null, options, connections));
         if (respOptions != null) {
             Connections respConnections = new Connections(respMax, waiting, events);
-            deployments.addAll(deployResp(parts, respOptions, respConnections, limits));
+            deployments.addAll(deployResp(parts, respOptions, respConnections));
         }
         return Future.all(deployments).mapEmpty();
     }
 
-    private List<Future<String>> deployResp(
-            Assembly parts, RespOptions options, Connections connections, ClientLimits limits) {
+    /** Opens one of a node's two ports, on each of its event loops. */
+    Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
+        Connections connections = new Connections(connectionsMax(configuration), waiting, events);
+        return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
+    }
+
+    private Future<Void> deployHttp(
+            int count, Backend backend, Front.@Nullable Options front, HttpOptions options, Connections connections) {
+        List<Future<String>> deployments = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            HttpEdge edge = new HttpEdge(vertx, backend, front, options, bodies, connections, access, limits, clock);
+            edges.add(edge);
+            deployments.add(vertx.deployVerticle(edge, new DeploymentOptions()));
+        }
+        return Future.all(deployments).mapEmpty();
+    }
+
+    private List<Future<String>> deployResp(Assembly parts, RespOptions options, Connections connections) {
         RespEdge.Parts shared = new RespEdge.Parts(
                 parts.reads,
                 parts.streams,
@@ -190,22 +218,16 @@ public final class Edges {
         }
     }
 
-    private long bodiesBytesMax() {
+    private static long bodiesBytesMax(Configuration configuration) {
         // One body of the greatest size always has room, packed and unpacked.
         return Math.max(
                 Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART,
                 2L * configuration.limits().bodyBytesMax());
     }
 
-    /** The limits for the connections of HTTP clients, if there are no others. */
-    static Connections connections(Configuration configuration, Clock clock) {
-        return new Connections(
-                connectionsMax(configuration), connectionMemory(clock), eventMemory(configuration, clock));
-    }
-
     private static int connectionsMax(Configuration configuration) {
         int configured = configuration.get(ConfigurationKey.LIMITS_CONNECTIONS);
-        return configured == 0 ? connectionsAuto() : configured;
+        return configured == 0 ? connectionsAuto() / (configuration.isNode() ? NODE_PART : 1) : configured;
     }
 
     private static ConnectionMemory connectionMemory(Clock clock) {
@@ -245,7 +267,7 @@ public final class Edges {
         int port = configuration.get(ConfigurationKey.HTTP_PORT);
         long pingMs = configuration.get(ConfigurationKey.HTTP_WEBSOCKET_PING);
         HttpOptions.Timeouts timeouts = HttpOptions.Timeouts.DEFAULT;
-        boolean shard = configuration.start().isShard();
+
         return new HttpOptions(
                 host,
                 port == 0 ? freePort(host) : port,
@@ -263,8 +285,8 @@ public final class Edges {
                         timeouts.heartbeatMs(),
                         pingMs,
                         pingMs,
-                        shard ? SHARD_CLOSE_MS : timeouts.closeMs(),
-                        shard ? SHARD_CLOSE_MS : timeouts.partMs()));
+                        timeouts.closeMs(),
+                        configuration.isNode() ? NODE_PART_MS : timeouts.partMs()));
     }
 
     /** Options of the port for Redis clients; null if there is none. */
@@ -291,10 +313,11 @@ public final class Edges {
     }
 
     /**
-     * Gives new connections the certificate that is on disk now, if that has changed. While certificate and key don't fit together, the old
-     * ones stay in force. Blocks.
+     * Reads tokens and certificates again if they have changed on disk. While certificate and key don't fit together, the old ones stay in
+     * force. Blocks.
      */
-    void lookAtCertificates() {
+    void lookAtFiles() {
+        access.look();
         boolean changed = false;
         for (ChangedFile file : certificates) {
             changed |= file.ifChanged(text -> {});

@@ -1,13 +1,12 @@
 package dev.tidemark.server;
 
-import dev.tidemark.access.AccessControl;
-import dev.tidemark.access.JwtOptions;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.http.Backend;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.redis.RedisFacts;
@@ -18,13 +17,16 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.server.health.HeapReturn;
+import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.tier.TierOwner;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +46,8 @@ final class Lifecycle implements Service {
     private final StartSteps steps;
 
     private volatile int port;
+    private @Nullable ShardData shardData;
+    private volatile @Nullable Backend backend;
     /** The parts of the running server; null before that. */
     volatile @Nullable Assembly parts;
     /** The streams, once the shutdown has folded all of them. */
@@ -73,10 +77,11 @@ final class Lifecycle implements Service {
     @Override
     public Future<Void> start() {
         return steps.start(() -> lockData()
-                .compose(data -> portsAreFree().map(data))
                 .compose(data -> configuration.start().isShard()
                         ? openShard(data)
-                        : TierParts.fill(vertx, configuration, data).compose(this::openBoth))
+                        : portsAreFree()
+                                .compose(free -> TierParts.fill(vertx, configuration, data))
+                                .compose(this::openBoth))
                 .compose(steps::unlessStopping)
                 .compose(this::run));
     }
@@ -86,7 +91,38 @@ final class Lifecycle implements Service {
         return steps.stop();
     }
 
-    /** Leaves Redis to the next owner of a shard, once the server stops and has answered every append. */
+    /** Copies from the tier what the start of a shard will need. That start must not begin before this has ended. */
+    Future<Void> prepareShard() {
+        return shardData().prepare();
+    }
+
+    private synchronized ShardData shardData() {
+        if (shardData == null) {
+            shardData = new ShardData(vertx, configuration);
+        }
+        return shardData;
+    }
+
+    /** True if the running server of a shard has lost its prefix or its tier for good. Any thread. */
+    boolean isFenced() {
+        Assembly.Found found = Objects.requireNonNull(parts).found;
+        return found.live().liveLog().isFenced()
+                || Objects.requireNonNull(found.tierOwner()).isFenced();
+    }
+
+    /** Folds and uploads the streams of a shard that are in use. Appends go on meanwhile. */
+    Future<Void> flush() {
+        Assembly running = Objects.requireNonNull(parts);
+        List<Future<Position>> folds = running.streams.view().stream()
+                .filter(stream -> stream.snapshot().isOpen())
+                .map(running.fold::foldAll)
+                .toList();
+        return Future.join(folds)
+                .transform(folded -> Objects.requireNonNull(running.tier).uploadAll())
+                .mapEmpty();
+    }
+
+    /** Leaves Redis to the next owner of a shard, once every append is answered. */
     Future<Void> release() {
         Assembly running = parts;
         return running == null
@@ -96,6 +132,7 @@ final class Lifecycle implements Service {
                         return vertx.timer(QUIET_LOOK_MS).compose(passed -> release());
                     }
                     running.fold.end();
+                    Objects.requireNonNull(running.tier).end();
                     return running.found.live().close();
                 });
     }
@@ -159,7 +196,7 @@ final class Lifecycle implements Service {
                 .compose(both -> opened.result().liveLog().registered())
                 .compose(steps::unlessStopping)
                 .compose(registry -> vertx.executeBlocking(() ->
-                        prepare(data, opened.result(), records, listed.result().comparedWith(registry))));
+                        prepare(data, opened.result(), records, listed.result().comparedWith(registry), null)));
     }
 
     /** Takes the shard over in Redis first. Only then what it has can't change any more. */
@@ -168,28 +205,13 @@ final class Lifecycle implements Service {
             steps.undoBy(live::close);
             return live.liveLog()
                     .countReplicas()
-                    .compose(counted -> ShardData.fill(vertx, configuration, data, live.liveLog()))
+                    .compose(counted -> shardData().fill(data, live.liveLog()))
                     .compose(steps::unlessStopping)
-                    .compose(filled -> vertx.executeBlocking(() -> {
+                    .compose(tierOwner -> vertx.executeBlocking(() -> {
                         StreamRecords records = new StreamRecords(data.archive());
-                        return prepare(data, live, records, list(records));
+                        return prepare(data, live, records, list(records), tierOwner);
                     }));
         });
-    }
-
-    private AccessControl access() {
-        Path keys = configuration.fileOrNull(ConfigurationKey.AUTH_JWT_JWKS);
-        Path file = keys == null ? configuration.fileOrNull(ConfigurationKey.AUTH_JWT_KEY) : keys;
-        int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
-        JwtOptions jwt = file == null
-                ? null
-                : new JwtOptions(
-                        file,
-                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_ISSUER),
-                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_AUDIENCE),
-                        leewaySeconds,
-                        configuration.get(ConfigurationKey.AUTH_JWT_CLAIM));
-        return new AccessControl(configuration.fileOrNull(ConfigurationKey.AUTH_TOKENS_FILE), jwt, vertx, clock);
     }
 
     private StreamRecords.Listing list(StreamRecords records) {
@@ -203,7 +225,11 @@ final class Lifecycle implements Service {
 
     /** Finds out what the previous server left, and reserves new ids. Blocks. */
     private Assembly.Found prepare(
-            DataDirectory data, LiveLogParts live, StreamRecords records, StreamRecords.Listing listing) {
+            DataDirectory data,
+            LiveLogParts live,
+            StreamRecords records,
+            StreamRecords.Listing listing,
+            @Nullable TierOwner tierOwner) {
         Archive.checkLimits(configuration.limits());
         Archive archive = new Archive(data.archive(), configuration.limits(), clock::wallMs);
         AcknowledgedFile acknowledged = data.acknowledged();
@@ -218,7 +244,9 @@ final class Lifecycle implements Service {
                         .compose(holder -> blocking(() -> {
                             file.write(ReservationFile.Reservation.running(high, start, holder, before.lostBelowMs()));
                             acknowledged.reached(archived);
-                            acknowledged.force();
+                            if (!configuration.start().isShard()) {
+                                acknowledged.force();
+                            }
                         }))
                         .compose(written -> configuration.start().isShard()
                                 ? live.liveLog().reserve(file.text())
@@ -235,7 +263,8 @@ final class Lifecycle implements Service {
             archive.close();
             writeDown(ids, file, redis, before.lostBelowMs());
         }));
-        return new Assembly.Found(data, live, records, listing, archive, ids, access());
+        return new Assembly.Found(
+                data, live, records, listing, archive, ids, Edges.access(vertx, configuration, clock), tierOwner);
     }
 
     /** The run id of the Redis whose loss would take acknowledged events. A shard's Redis may have failed over since the start. */
@@ -264,6 +293,7 @@ final class Lifecycle implements Service {
                 vertx,
                 parts,
                 configuration.get(ConfigurationKey.METRICS_STREAMS),
+                configuration.start().isShard() ? () -> "" : new ProcessMetrics(parts.edges.view())::scrape,
                 clock,
                 TestClock.isWanted(configuration),
                 steps::areStopping);
@@ -279,8 +309,10 @@ final class Lifecycle implements Service {
                 .compose(running -> background.watchDisk())
                 .compose(looked -> parts.tier == null ? Future.succeededFuture() : parts.tier.firstLook())
                 .compose(looked -> tierAnswers(parts))
-                .compose(looked -> openEdges(parts, health))
-                .compose(open -> configuration.start().isShard() ? Future.succeededFuture() : warmUp(found))
+                .onSuccess(looked -> serve(parts, health))
+                .compose(open -> configuration.start().isShard()
+                        ? Future.succeededFuture()
+                        : listen().compose(listening -> warmUp(found)))
                 .onSuccess(ready -> {
                     steps.undoBy(background::ended);
                     background.start();
@@ -318,8 +350,8 @@ final class Lifecycle implements Service {
         steps.undoBy(() -> vertx.undeploy(verticle));
     }
 
-    /** Lets clients in. A shutdown closes the edges first, then folds what clients have appended. */
-    private Future<Void> openEdges(Assembly parts, HealthChecks health) {
+    /** Makes the streams ready for requests. A shutdown closes the edges first, then folds what clients have appended. */
+    private void serve(Assembly parts, HealthChecks health) {
         if (!configuration.start().isShard()) {
             steps.undoBy(() -> new LastFold(vertx, clock, parts)
                     .run(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT))
@@ -327,9 +359,18 @@ final class Lifecycle implements Service {
                     .eventually(() -> copyRest(parts)));
         }
         steps.undoBy(() -> parts.edges.undeploy().onComplete(ended -> parts.reads.stop()));
-        return parts.edges.deploy(parts, health).onSuccess(open -> {
-            port = parts.edges.port();
-            this.parts = parts;
-        });
+        backend = new Backend(parts.ingest(), parts.reads, parts::foldNow, health);
+        this.parts = parts;
+    }
+
+    /** The parts that answer requests, once the server has started. */
+    Backend backend() {
+        return Objects.requireNonNull(backend);
+    }
+
+    /** Lets clients in. A shard's server doesn't do that by itself, because its node has the edges. */
+    Future<Void> listen() {
+        Assembly running = Objects.requireNonNull(parts);
+        return running.edges.deploy(running, backend()).onSuccess(open -> port = running.edges.port());
     }
 }

@@ -2,113 +2,187 @@ package dev.tidemark.server;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.ShardHost;
+import dev.tidemark.http.Backend;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The servers of the shards that this node has. Each is a whole server with a configuration of its own, on an event loop of its own. So a
- * request to a shard never waits for a second thread to wake up. Any thread.
+ * The servers of the shards that this node has. Each is a whole server with a configuration of its own, but without edges. Each runs in a
+ * deployment of its own, whose end takes its timers and threads along. Owned by the node's event loop.
  */
 final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
-
     private static final int START_SECONDS_MAX = 60;
+    private static final int FLUSH_SECONDS_MAX = 3;
 
+    private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
-    /** The event loop of each shard, whether it is here or not. */
-    private final List<Vertx> loops;
 
-    private final Map<Integer, Lifecycle> servers = new ConcurrentHashMap<>();
+    /** The newest server of each shard, from its preparation to its stop. */
+    private final Map<Integer, Shard> shards = new ConcurrentHashMap<>();
+
+    /** The servers that take requests. Any thread reads. */
+    private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
+
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
 
-    LocalShards(Configuration configuration, Clock clock) {
+    LocalShards(Vertx vertx, Configuration configuration, Clock clock) {
+        this.vertx = vertx;
         this.configuration = configuration;
         this.clock = clock;
-        loops = Stream.generate(() -> Server.vertx(1))
-                .limit(configuration.get(ConfigurationKey.CLUSTER_SHARDS))
-                .toList();
     }
 
-    /** Calls a shard's server on its event loop. */
-    private Future<Void> call(int shard, Supplier<Future<Void>> task) {
-        Promise<Void> done = Promise.promise();
-        loops.get(shard).runOnContext(here -> task.get().onComplete(done));
-        return done.future();
+    /** The server of a shard under one epoch. */
+    private final class Shard extends VerticleBase {
+        private final long epoch;
+        private final Path data;
+        private final Lifecycle server;
+
+        /** Completes when nothing works in the shard's directories any more: no earlier server, and no preparation. */
+        private Future<Void> prepared = Future.succeededFuture();
+
+        Shard(Configuration own) {
+            epoch = own.start().epoch();
+            data = own.get(ConfigurationKey.DATA);
+            server = new Lifecycle(LocalShards.this.vertx, own, clock);
+        }
+
+        /** Calls the server inside its deployment. The answer comes on the caller's context. */
+        Future<Void> call(Function<Lifecycle, Future<Void>> task) {
+            Promise<Void> done = CallerContext.of(vertx).promise();
+            context.runOnContext(here -> task.apply(server).onComplete(done));
+            return done.future();
+        }
+    }
+
+    Map<Integer, Backend> served() {
+        return Collections.unmodifiableMap(served);
     }
 
     /** Starts, uses and stops a server that nobody needs. */
     Future<Void> rehearse(String name) {
-        return call(0, () -> new ShardRehearsal(loops.get(0), configuration, name, clock).run());
+        return vertx.deployVerticle(context -> new ShardRehearsal(vertx, configuration, name, clock).run())
+                .compose(vertx::undeploy);
+    }
+
+    private Shard of(int number, long epoch) {
+        Shard known = shards.get(number);
+        if (known != null && known.epoch == epoch) {
+            return known;
+        }
+
+        Shard fresh = new Shard(configuration.ofShard(number, epoch));
+        Future<Void> idle = known == null ? stops.getOrDefault(number, fresh.prepared) : known.prepared;
+        // An earlier process may have had the same epoch, if Redis has lost the table since.
+        fresh.prepared = idle.transform(ended -> remove(fresh.data));
+        shards.put(number, fresh);
+        return fresh;
     }
 
     @Override
-    public Future<Void> start(int shard, long epoch) {
-        long beganNs = clock.monotonicNs();
-        Lifecycle server = new Lifecycle(loops.get(shard), configuration.ofShard(shard, epoch), clock);
-        servers.put(shard, server);
-        return stops.getOrDefault(shard, Future.succeededFuture())
-                .transform(ended -> call(shard, server::start).timeout(START_SECONDS_MAX, TimeUnit.SECONDS))
-                .onSuccess(ready -> LOG.info(
-                        "shard {} is here, epoch {}, after {} ms",
-                        shard,
-                        epoch,
-                        (clock.monotonicNs() - beganNs) / 1_000_000))
-                .onSuccess(ready -> removeOlder(shard, epoch))
-                .recover(failure -> {
-                    LOG.warn("shard {} can't be taken over: {}", shard, failure.getMessage());
-                    return stop(shard, false).transform(ended -> Future.failedFuture(failure));
-                });
+    public Future<Void> flush(int number) {
+        return Objects.requireNonNull(shards.get(number))
+                .call(Lifecycle::flush)
+                .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
     }
 
-    /** Removes the data directories that this node had for the shard under earlier epochs. */
-    private void removeOlder(int shard, long epoch) {
-        Path here = configuration.ofShard(shard, epoch).get(ConfigurationKey.DATA);
-        loops.get(shard)
-                .executeBlocking(
+    @Override
+    public Future<Void> prepare(int number, long epoch) {
+        Shard shard = of(number, epoch);
+        shard.prepared = shard.prepared.transform(ended -> shard.server.prepareShard());
+        return shard.prepared;
+    }
+
+    @Override
+    public Future<Void> start(int number, long epoch) {
+        long beganNs = clock.monotonicNs();
+        Shard shard = of(number, epoch);
+        return shard.prepared
+                .transform(ended -> vertx.deployVerticle(shard))
+                .compose(deployed -> shard.call(Lifecycle::start).timeout(START_SECONDS_MAX, TimeUnit.SECONDS))
+                .andThen((ready, failure) -> {
+                    if (failure == null) {
+                        served.put(number, shard.server.backend());
+                        removeOthers(shard.data);
+                        LOG.info(
+                                "shard {} is here, epoch {}, after {} ms",
+                                number,
+                                epoch,
+                                (clock.monotonicNs() - beganNs) / 1_000_000);
+                    }
+                })
+                .recover(failure -> stop(number, false)
+                        .eventually(() -> remove(shard.data))
+                        .transform(ended -> Future.failedFuture(failure)));
+    }
+
+    @Override
+    public boolean isFenced(int number) {
+        return server(number).isFenced();
+    }
+
+    /** The server of a served shard. */
+    Lifecycle server(int number) {
+        return Objects.requireNonNull(shards.get(number)).server;
+    }
+
+    @Override
+    public Future<Void> stop(int number, boolean inOrder) {
+        served.remove(number);
+        Shard shard = Objects.requireNonNull(shards.remove(number));
+        Future<Void> released = inOrder ? shard.call(Lifecycle::release) : Future.succeededFuture();
+        Future<Void> stopped = released.transform(ended -> shard.call(Lifecycle::stop));
+        // A future of its own, because a composed one would keep the server in memory.
+        Promise<Void> gone = Promise.promise();
+        stopped.eventually(() -> vertx.undeploy(shard.deploymentID())).onComplete(gone);
+        stops.put(number, gone.future());
+        return inOrder ? released : stopped;
+    }
+
+    private Future<Void> remove(Path data) {
+        return vertx.executeBlocking(
+                () -> {
+                    Disk.deleteTree(data);
+                    return null;
+                },
+                false);
+    }
+
+    /** Removes the data directories that this node had for a shard under other epochs. */
+    private void removeOthers(Path data) {
+        vertx.executeBlocking(
                         () -> {
-                            for (Path directory : Disk.entries(Disk.directoryOf(here))) {
-                                if (!directory.getFileName().equals(here.getFileName())) {
+                            for (Path directory : Disk.entries(Disk.directoryOf(data))) {
+                                if (!directory.getFileName().equals(data.getFileName())) {
                                     Disk.deleteTree(directory);
                                 }
                             }
-                            return here;
+                            return data;
                         },
                         false)
-                .onFailure(
-                        failure -> LOG.warn("old data of shard {} can't be removed: {}", shard, failure.getMessage()));
+                .onFailure(failure -> LOG.warn("old data beside {} can't be removed: {}", data, failure.getMessage()));
     }
 
-    @Override
-    public Future<Void> stop(int shard, boolean inOrder) {
-        Lifecycle server = servers.remove(shard);
-        if (server == null) {
-            return Future.succeededFuture();
-        }
-        Future<Void> stopped = call(shard, server::stop);
-        stops.put(shard, stopped);
-        // The next owner needn't wait until all subscribers have gone.
-        return inOrder ? Future.any(stopped, call(shard, server::release)).mapEmpty() : stopped;
-    }
-
-    /** Ends the event loops, once everything that was stopped has ended. */
-    Future<Void> close() {
-        return Future.join(List.copyOf(stops.values()))
-                .transform(ended -> Future.join(loops.stream().map(Vertx::close).toList()))
-                .mapEmpty();
+    /** Completes once everything that was stopped has ended. */
+    Future<?> close() {
+        return Future.join(List.copyOf(stops.values()));
     }
 }

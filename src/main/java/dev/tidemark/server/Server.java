@@ -55,9 +55,9 @@ public final class Server {
 
     private Server(Configuration configuration, Clock clock) {
         // Each keeper and each edge has a loop of its own, so that a loop that is held up doesn't hold up others.
+        // A node has more keepers than loops anyway. There all share the loops, so that a request wakes fewer threads.
         this.vertx = vertx(configuration.get(ConfigurationKey.KEEPERS)
-                + Runtime.getRuntime().availableProcessors()
-                + LOOPS_BESIDES);
+                + (configuration.isNode() ? 0 : Runtime.getRuntime().availableProcessors() + LOOPS_BESIDES));
         this.configuration = configuration;
         this.service = configuration.isNode()
                 ? new ClusterNode(vertx, configuration, clock)

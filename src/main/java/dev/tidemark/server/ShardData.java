@@ -1,59 +1,146 @@
 package dev.tidemark.server;
 
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
-import dev.tidemark.tier.Tier;
+import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fills the new data directory of a shard's server. The tier has what was archived, and Redis has everything else: the newest events, the
- * streams that the tier doesn't know yet, and the ids that the previous owner may have given.
+ * streams that the tier doesn't know yet, present settings, tombstones, and the ids that the previous owner may have given.
+ *
+ * <p>Only a tombstone deletes a stream. A stream that Redis doesn't know stays, because Redis may have lost its data.
  */
 final class ShardData {
-    private ShardData() {}
+    private final Vertx vertx;
+    private final Configuration configuration;
 
-    /** @param liveLog the live log, whose prefix is ours already, so that the previous owner can't change anything any more */
-    static Future<DataDirectory> fill(
-            Vertx vertx, Configuration configuration, DataDirectory data, RedisLiveLog liveLog) {
-        Future<Map<String, String>> registered = liveLog.registered();
-        Future<String> reserved = liveLog.reserved();
-        return Future.all(registered, reserved)
-                .compose(known -> vertx.executeBlocking(() -> {
-                    String tier = configuration.get(ConfigurationKey.TIER_URL);
-                    if (!registered.result().isEmpty()
-                            && Tier.isNew(StoreUrl.parse(tier).open())) {
-                        throw new StartException(
-                                "tier.url: there is nothing at " + tier + ", where the archive of this shard was;"
-                                        + " perhaps its disk isn't mounted",
-                                null);
-                    }
-                    return data;
-                }))
-                .compose(known -> TierParts.fill(vertx, configuration, data))
-                .compose(filled -> vertx.executeBlocking(
-                        () -> {
-                            compare(new StreamRecords(data.archive()), registered.result(), reserved.result());
-                            data.reservation().restore(reserved.result());
-                            return data;
-                        },
-                        false));
+    /** Made on a worker, and used by one at a time. */
+    private volatile @Nullable Restore restore;
+
+    ShardData(Vertx vertx, Configuration configuration) {
+        this.vertx = vertx;
+        this.configuration = configuration;
     }
 
-    /** Makes the streams that only Redis knows, and buries those that only the tier knows: they were deleted, unless Redis is new. */
-    private static void compare(StreamRecords records, Map<String, String> registered, String reserved) {
-        StreamRecords.Listing inTier = records.look();
-        inTier.comparedWith(registered).absent().forEach(records::create);
-        for (StreamRecord stream : inTier.streams()) {
-            if (!reserved.isEmpty()
-                    && !registered.containsKey(stream.id().name().value())) {
-                var unused = records.bury(stream);
+    /** Copies the streams while another owner still serves them. {@link #fill} then copies only those that have changed in the tier. */
+    Future<Void> prepare() {
+        return TierParts.onWorker(vertx, () -> {
+                    try (DataDirectory data = DataDirectory.open(configuration.get(ConfigurationKey.DATA))) {
+                        TierOwner owner = owner(data);
+                        if (owner.newest().isEmpty()) {
+                            throw noTier();
+                        }
+                        return copy(data, owner, UnaryOperator.identity());
+                    }
+                })
+                .mapEmpty();
+    }
+
+    private int copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
+        Restore same = Objects.requireNonNullElseGet(restore, () -> TierParts.restore(url()));
+        restore = same;
+        return same.run(
+                data.archive(),
+                owner.listForRestore(),
+                present,
+                record -> TierParts.neededMs(record, configuration.streamDefaults()));
+    }
+
+    private StoreUrl url() {
+        return StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
+    }
+
+    private TierOwner owner(DataDirectory data) {
+        return new TierOwner(url().open(), data.id(), configuration.start().epoch(), data.path());
+    }
+
+    private StartException noTier() {
+        return new StartException(
+                "tier.url: there is nothing at " + url()
+                        + ", where the archive of this shard was; perhaps its disk isn't mounted",
+                null);
+    }
+
+    /**
+     * Fills the directory, and returns our claim to the tier.
+     *
+     * @param liveLog the live log, whose prefix is ours already, so that the previous owner can't change anything any more
+     */
+    Future<TierOwner> fill(DataDirectory data, RedisLiveLog liveLog) {
+        Future<Map<String, String>> registered = liveLog.registered();
+        Future<String> reserved = liveLog.reserved();
+        Future<Collection<String>> tombstones = liveLog.tombstones();
+        Future<Map<StreamId, StreamRecord>> known = Future.all(registered, tombstones)
+                .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
+        Future<TierOwner> owner = claimTier(data, liveLog);
+        return Future.join(known, reserved, owner)
+                .compose(ours -> TierParts.onWorker(vertx, () -> {
+                    var unused =
+                            copy(data, owner.result(), inTier -> known.result().getOrDefault(inTier.id(), inTier));
+                    addMissing(data.archive(), known.result().values());
+                    data.reservation().restore(reserved.result());
+                    return owner.result();
+                }));
+    }
+
+    /**
+     * Takes the tier over. Redis is asked between the look at the tier's owner and the claim, and answers only while the shard is ours. So a
+     * server that was paused during its start can't outbid its successor.
+     */
+    private Future<TierOwner> claimTier(DataDirectory data, RedisLiveLog liveLog) {
+        Future<TierOwner> owner = vertx.executeBlocking(() -> owner(data));
+        Future<String> newest = owner.compose(ours -> vertx.executeBlocking(ours::newest));
+        return newest.compose(seen -> liveLog.registered())
+                .compose(registered -> vertx.executeBlocking(() -> {
+                    if (!registered.isEmpty() && newest.result().isEmpty()) {
+                        throw noTier();
+                    }
+                    owner.result().succeed(newest.result());
+                    return owner.result();
+                }));
+    }
+
+    /** The records that Redis has. A tombstone takes the place of a description. */
+    private static Map<StreamId, StreamRecord> records(Map<String, String> registered, Collection<String> tombstones)
+            throws IOException {
+        Map<StreamId, StreamRecord> records = new HashMap<>();
+        registered.forEach((name, description) -> {
+            StreamRecord record = StreamRecord.described(name, description);
+            if (record != null) {
+                records.put(record.id(), record);
+            }
+        });
+        for (String text : tombstones) {
+            StreamRecord tombstone = StreamRecord.parse(text);
+            records.put(tombstone.id(), tombstone);
+        }
+        return records;
+    }
+
+    /** Writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
+    private static void addMissing(Path archive, Collection<StreamRecord> known) throws IOException {
+        StreamRecords records = new StreamRecords(archive);
+        for (StreamRecord record : known) {
+            if (StreamRecords.read(Archive.folderOf(archive, record.id())) == null) {
+                records.create(record);
             }
         }
     }

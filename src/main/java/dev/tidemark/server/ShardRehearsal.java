@@ -53,6 +53,7 @@ final class ShardRehearsal {
     private Future<Void> runFrom(int time) {
         Lifecycle server = new Lifecycle(vertx, configuration.ofRehearsal(name, clock.wallMs()), clock);
         return server.start()
+                .compose(started -> server.listen())
                 .compose(ready -> use(server, time == TIMES))
                 .eventually(server::stop)
                 .compose(used -> time == TIMES ? Future.succeededFuture() : runFrom(time + 1));
@@ -86,6 +87,7 @@ final class ShardRehearsal {
                 .compose(request -> request.putHeader("Authorization", "Bearer " + token)
                         .putHeader("Content-Type", "application/x-ndjson")
                         .putHeader("Connection", "close")
+                        .putHeader("Idempotency-Key", Long.toString(clock.monotonicNs()))
                         .send(body))
                 .compose(HttpClientResponse::body);
     }

@@ -4,19 +4,24 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.Tier;
 import dev.tidemark.tier.TierFigures;
+import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.TierUpload;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -24,6 +29,10 @@ import io.vertx.core.WorkerExecutor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,24 +47,46 @@ public final class TierParts {
     private static final long CALL_HOURS_MAX = 24;
     /** Longest wait of a start for the first look at the tier. */
     private static final long FIRST_LOOK_MS = 5_000;
+    /** Time for an upload that a client waits for: as long as {@code ack=archived} waits. */
+    private static final long AWAITED_NS = 10_000_000_000L;
+
+    private static final long AWAITED_RETRY_MS = 500;
+
+    /** Deleted streams that are removed before uploads have their turn again. */
+    private static final int BEAT_PURGES_MAX = 100;
+
     /** Events that a start needs beside those of the acceptance window, because ids can be ahead of the clock. */
     private static final long SLACK_MS = 120_000;
 
     private final Vertx vertx;
     private final Tier tier;
     private final boolean required;
-    private final BooleanSupplier pressure;
+    private final boolean ofShard;
+    private final Clock clock;
+    private final Assembly parts;
     private final Workers uploads;
     /** Reads of older events, which mustn't hold up those of local files. */
     final Workers reads;
 
-    private TierParts(Vertx vertx, Tier tier, boolean required, BooleanSupplier pressure) {
+    /** A shard's deleted streams of which something may be left, with their numbers of stripes. Any thread. */
+    private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
+
+    private TierParts(Vertx vertx, Tier tier, boolean required, boolean ofShard, Clock clock, Assembly parts) {
         this.vertx = vertx;
         this.tier = tier;
         this.required = required;
-        this.pressure = pressure;
-        uploads = Workers.of(pool(vertx, "tidemark-tier", 1));
+        this.ofShard = ofShard;
+        this.clock = clock;
+        this.parts = parts;
+        // Pools of the same name are one, and the shards of a node must not wait for each other.
+        uploads = Workers.of(
+                pool(vertx, "tidemark-tier-" + parts.found.data().id().substring(0, 8), 1));
         reads = Workers.of(pool(vertx, "tidemark-tier-read", READ_WORKERS));
+        if (ofShard) {
+            for (StreamRecord stream : parts.found.listing().unfinished()) {
+                deleted.put(stream.id(), stream.fixed().stripes());
+            }
+        }
     }
 
     private static WorkerExecutor pool(Vertx vertx, String name, int threads) {
@@ -74,27 +105,33 @@ public final class TierParts {
         }
         DataDirectory data = parts.found.data();
         boolean required = configuration.get(ConfigurationKey.TIER_REQUIRED);
+        ObjectStore store = StoreUrl.parse(url).open();
         Tier tier = new Tier(
-                StoreUrl.parse(url).open(),
-                data.id(),
+                store,
+                Objects.requireNonNullElseGet(
+                        parts.found.tierOwner(), () -> new TierOwner(store, data.id(), 0, data.path())),
                 data.path(),
                 new Tier.Pace(
                         configuration.get(ConfigurationKey.TIER_MAX_LAG),
                         configuration.get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE),
                         configuration.get(ConfigurationKey.TIER_LOCAL_MAX_AGE) != Units.NONE),
                 () -> parts.streams.view().stream()
-                        .map(stream -> new TierUpload.Source(
-                                stream.id(), stream.settings(), () -> parts.store.archive(stream.id())))
+                        .map(stream -> source(stream, parts))
                         .toList(),
                 stream -> moved(stream, required, parts),
                 clock);
-        return new TierParts(vertx, tier, required, () -> parts.pressure.isOn());
+        return new TierParts(vertx, tier, required, configuration.start().isShard(), clock, parts);
     }
 
-    /** Has a stream trimmed that may have waited for the tier. */
+    private static TierUpload.Source source(LiveStream stream, Assembly parts) {
+        return new TierUpload.Source(stream.id(), stream.settings(), () -> parts.store.archive(stream.id()));
+    }
+
+    /** Has the seam copied and the stream trimmed, which both wait for a required tier. */
     private static void moved(StreamId id, boolean required, Assembly parts) {
         LiveStream stream = required ? parts.streams.find(id.name()) : null;
         if (stream != null && stream.id().equals(id)) {
+            parts.fold.copySeam(stream);
             parts.retention.copied(stream);
         }
     }
@@ -107,20 +144,25 @@ public final class TierParts {
      * only a tier has older events.
      */
     static Future<DataDirectory> fill(Vertx vertx, Configuration configuration, DataDirectory data) {
+
         String url = configuration.textOrNull(ConfigurationKey.TIER_URL);
         if (url == null) {
             return vertx.executeBlocking(() -> withoutTier(data), false);
         }
-        WorkerExecutor pool = pool(vertx, "tidemark-tier", 1);
-        return pool.executeBlocking(() -> {
-                    if (data.reservation().read() == null
-                            && Disk.entries(data.archive()).isEmpty()) {
-                        fill(StoreUrl.parse(url), configuration.streamDefaults(), data);
-                    }
-                    return data;
-                })
-                // Vert.x interrupts the threads of a pool that nobody refers to.
-                .eventually(pool::close);
+        return onWorker(vertx, () -> {
+            if (data.reservation().read() == null
+                    && Disk.entries(data.archive()).isEmpty()) {
+                fill(StoreUrl.parse(url), configuration.streamDefaults(), data);
+            }
+            return data;
+        });
+    }
+
+    /** Runs a step of a start that waits for the tier. */
+    static <T> Future<T> onWorker(Vertx vertx, Callable<T> step) {
+        WorkerExecutor pool = pool(vertx, "tidemark-tier-start", READ_WORKERS);
+        // Vert.x interrupts the threads of a pool that nobody refers to.
+        return pool.executeBlocking(step, false).eventually(pool::close);
     }
 
     private static DataDirectory withoutTier(DataDirectory data) {
@@ -134,15 +176,18 @@ public final class TierParts {
         return data;
     }
 
-    private static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
-        Restore restore = new Restore(url.open(), stream -> {
+    static Restore restore(StoreUrl url) {
+        return new Restore(url.open(), stream -> {
             if (stream.lost() > 0 || !stream.damage().isEmpty()) {
                 LOG.error("{}: the tier lacks {} events: {}", stream.stream(), stream.lost(), stream.damage());
             }
         });
+    }
+
+    private static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
         try {
             OfflineRestore.write(data, directory -> {
-                int streams = restore.run(directory, record -> neededMs(record, defaults));
+                int streams = restore(url).run(directory, record -> neededMs(record, defaults));
                 LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
             });
         } catch (IOException e) {
@@ -152,7 +197,7 @@ public final class TierParts {
     }
 
     /** Adopted streams get all events, because their past can become a stream of another name. */
-    private static long neededMs(StreamRecord record, StreamSettings defaults) {
+    static long neededMs(StreamRecord record, StreamSettings defaults) {
         if (record.id().generation().isAdopted()) {
             return Long.MAX_VALUE;
         }
@@ -190,23 +235,98 @@ public final class TierParts {
 
     /** Uploads what is due, and everything while events can't be trimmed from a full Redis. */
     Future<?> beat() {
+        return upload().compose(
+                        done -> figures().isReached() ? purge(BEAT_PURGES_MAX) : Future.<Void>succeededFuture());
+    }
+
+    /** Has the rest of a shard's deleted stream removed with one of the next beats. */
+    void purgeLater(StreamId stream, int stripes) {
+        deleted.put(stream, stripes);
+    }
+
+    /** Removes deleted streams from Redis and from the tier. The tombstone in Redis goes last, so the next owner can finish this. */
+    private Future<Void> purge(int most) {
+        RedisLiveLog liveLog = parts.found.live().liveLog();
+        Map.Entry<StreamId, Integer> next =
+                deleted.entrySet().stream().findAny().orElse(null);
+        if (next == null) {
+            return Future.succeededFuture();
+        }
+        StreamId stream = next.getKey();
+        return liveLog.delete(stream, next.getValue())
+                .compose(gone -> uploads.call(() -> {
+                    tier.upload.remove(stream);
+                    return stream;
+                }))
+                .compose(liveLog::dropTombstone)
+                .compose(dropped -> {
+                    deleted.remove(stream);
+                    return most > 1 ? purge(most - 1) : Future.succeededFuture();
+                });
+    }
+
+    private Future<?> upload() {
         return uploads.call(() -> {
-            tier.upload.beat(required && pressure.getAsBoolean());
+            tier.upload.beat(required && parts.pressure.isOn());
             return this;
         });
     }
 
-    /** Looks at the tier before clients come, so that reads of old events find it. If it doesn't answer soon, they come all the same. */
+    /**
+     * Looks at the tier before clients come, so that reads of old events find it. If it doesn't answer soon, a single server lets them in all
+     * the same. A shard has no watermark to show before that.
+     */
     Future<?> firstLook() {
-        return Future.any(beat(), vertx.timer(FIRST_LOOK_MS));
+        return ofShard ? upload() : Future.any(upload(), vertx.timer(FIRST_LOOK_MS));
+    }
+
+    /**
+     * Completes when folded events count as archived for clients. A shard's disk goes with its node, so a shard uploads them first. Fails
+     * with a {@link Problem} if the tier doesn't take them.
+     */
+    Future<Void> keep(LiveStream stream, Position through) {
+        return ofShard ? keep(stream, through, clock.monotonicNs()) : Future.succeededFuture();
+    }
+
+    private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
+        BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
+        BooleanSupplier kept = () -> !tier.safe(stream.id()).isBefore(through);
+        return uploads.call(() -> {
+                    // One upload serves all clients that were waiting in line.
+                    if (!kept.getAsBoolean() && awaited.getAsBoolean()) {
+                        tier.upload.now(source(stream, parts));
+                    }
+                    return this;
+                })
+                .transform(tried -> {
+                    if (kept.getAsBoolean()) {
+                        return Future.succeededFuture();
+                    }
+                    if (awaited.getAsBoolean() && stream.isOurs()) {
+                        return vertx.timer(AWAITED_RETRY_MS).compose(passed -> keep(stream, through, sinceNs));
+                    }
+                    return Future.failedFuture(new Problem(
+                            Problem.Kind.UNAVAILABLE,
+                            "stream '" + stream.name() + "' can't be copied to object storage now"));
+                });
+    }
+
+    /** Uploads nothing more, because another server does that from now on. */
+    void end() {
+        tier.upload.stop();
+    }
+
+    /** Uploads everything that is folded. */
+    Future<?> uploadAll() {
+        return uploads.call(() -> {
+            tier.upload.finish();
+            return this;
+        });
     }
 
     /** Uploads the rest before the server stops, as far as there is time. */
     Future<?> finish(long timeoutMs) {
-        Future<?> all = uploads.call(() -> {
-            tier.upload.finish();
-            return this;
-        });
+        Future<?> all = uploadAll();
         return Future.any(all, vertx.timer(timeoutMs)).onComplete(ended -> {
             tier.upload.stop();
             if (!all.isComplete() || !figures().isReached()) {

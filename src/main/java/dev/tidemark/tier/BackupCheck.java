@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a backup or a tier: reads all events, as readers would, and compares their number with the archive's own count. Writes nothing. Blocks. */
@@ -55,7 +56,8 @@ public final class BackupCheck {
      * @throws IOException if the store can't be read
      */
     public int run(@Nullable String only, Consumer<Checked> report) throws IOException {
-        List<Backed> streams = new ArrayList<>(new Restore(store, restored -> {}).streams(record -> Long.MAX_VALUE));
+        List<Backed> streams = new ArrayList<>(new Restore(store, restored -> {})
+                .streams(TierListing.of(store), UnaryOperator.identity(), record -> Long.MAX_VALUE));
         streams.removeIf(
                 stream -> only != null && !stream.record().id().name().value().equals(only));
         for (Backed stream : streams) {

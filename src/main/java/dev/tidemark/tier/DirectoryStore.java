@@ -3,16 +3,19 @@ package dev.tidemark.tier;
 import dev.tidemark.archive.data.Disk;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Objects as files of a directory, such as one on another disk. A file gets its name only when its content is on disk, so a file that a
@@ -68,20 +71,36 @@ public final class DirectoryStore implements ObjectStore {
     @Override
     public List<Stored> list(String prefix, String after, int max) throws IOException {
         Path top = root.resolve(prefix.substring(0, prefix.lastIndexOf('/') + 1));
-        if (!Files.isDirectory(top)) {
-            return List.of();
+        List<Stored> found = new ArrayList<>();
+        try {
+            collect(top, prefix, after, found);
+        } catch (NoSuchFileException e) {
+            if (!top.toString().equals(e.getFile())) {
+                throw e;
+            }
         }
-        try (Stream<Path> files = Files.walk(top)) {
-            return files.filter(Files::isRegularFile)
-                    .map(file -> new Stored(
-                            root.relativize(file).toString(), file.toFile().length()))
-                    .filter(object -> object.name().startsWith(prefix)
-                            && object.name().compareTo(after) > 0
-                            && !object.name().endsWith(UNFINISHED))
-                    .sorted(Comparator.comparing(Stored::name))
-                    .limit(max)
-                    .toList();
-        } catch (UncheckedIOException e) {
+        return found.stream()
+                .sorted(Comparator.comparing(Stored::name))
+                .limit(max)
+                .toList();
+    }
+
+    /** Adds the objects below a directory. Anything that can't be read is an error, and never looks like a missing or empty object. */
+    private void collect(Path directory, String prefix, String after, List<Stored> found) throws IOException {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+            for (Path entry : entries) {
+                String name = root.relativize(entry).toString();
+                if (!name.startsWith(prefix) || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
+                    continue;
+                }
+                BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
+                if (file.isDirectory()) {
+                    collect(entry, prefix, after, found);
+                } else if (name.compareTo(after) > 0) {
+                    found.add(new Stored(name, file.size()));
+                }
+            }
+        } catch (DirectoryIteratorException e) {
             throw e.getCause();
         }
     }

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -15,12 +16,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Writes archives anew from a backup. Blocks; one thread. */
@@ -29,7 +34,14 @@ public final class Restore {
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
+
     private final Consumer<Restored> report;
+
+    /** The streams that earlier runs have written. */
+    private final Set<Backed> written = new HashSet<>();
+
+    /** The records that were read so far. An object never changes. */
+    private final Map<ObjectStore.Stored, StreamRecord> stored = new HashMap<>();
 
     /**
      * A stream that was written.
@@ -55,6 +67,7 @@ public final class Restore {
 
     /** @param report is told of each stream once that is complete */
     public Restore(ObjectStore store, Consumer<Restored> report) {
+
         this.store = store;
         this.report = report;
     }
@@ -72,14 +85,27 @@ public final class Restore {
         }
     }
 
+    /** Writes the newest events of the streams as the store has them now, and returns the number of streams. */
+    public int run(Path root, ToLongFunction<StreamRecord> neededMs) throws IOException {
+        return run(root, TierListing.of(store), UnaryOperator.identity(), neededMs);
+    }
+
     /**
-     * Writes the newest events of all streams that weren't deleted. To the archives, older events were removed.
+     * Writes the newest events of all streams that weren't deleted. To the archives, older events were removed. Another run into the
+     * same directory writes only the streams that have changed since.
      *
+     * @param present gives the present record of a stream for the stored one, which may be older
      * @param neededMs time before the last event whose events are needed; {@link Long#MAX_VALUE} for all events
      * @return number of streams
      */
-    public int run(Path root, ToLongFunction<StreamRecord> neededMs) throws IOException {
-        List<Backed> streams = streams(neededMs);
+    public int run(
+            Path root, TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
+            throws IOException {
+        List<Backed> all = streams(listing, present, neededMs);
+        List<Backed> streams =
+                all.stream().filter(stream -> !written.contains(stream)).toList();
+        written.retainAll(new HashSet<>(all));
+        removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
         for (Backed stream : streams) {
             records.create(stream.record());
@@ -91,15 +117,32 @@ public final class Restore {
                         rebuild(new ArchiveRebuild(archives, stream.record(), stream.needed(), foldMs::set), stream));
             }
         }
-        return streams.size();
+        written.addAll(streams);
+        return all.size();
+    }
+
+    /** Removes what earlier runs have left unfinished, and what is outdated. */
+    private void removeUnwritten(Path root) throws IOException {
+        Set<Path> good = written.stream()
+                .map(stream -> Archive.folderOf(root, stream.record().id()))
+                .collect(Collectors.toSet());
+        for (Path name : Disk.entries(root)) {
+            for (Path folder : Disk.entries(name)) {
+                if (!good.contains(folder)) {
+                    Disk.deleteTree(folder);
+                }
+            }
+        }
     }
 
     /** The streams to restore: of each name the newest one, unless that was deleted. */
-    List<Backed> streams(ToLongFunction<StreamRecord> neededMs) throws IOException {
+    List<Backed> streams(
+            TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
+            throws IOException {
         Map<String, List<Part>> parts = new TreeMap<>();
         Map<String, ObjectStore.Stored> records = new HashMap<>();
         Map<String, Position> pruned = new HashMap<>();
-        for (ObjectStore.Stored object : store.list(StreamObjects.ROOT, "", Integer.MAX_VALUE)) {
+        for (ObjectStore.Stored object : listing.objects()) {
             StreamObjects owner = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (owner != null && StreamObjects.isRecord(object.name())) {
@@ -113,11 +156,10 @@ public final class Restore {
         }
         Map<StreamName, Backed> newest = new TreeMap<>();
         for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
-            ObjectStore.Stored object = entry.getValue();
-            byte[] text = store.get(object.name(), 0, (int) object.bytes());
-            StreamRecord record = StreamRecord.parse(new String(text, StandardCharsets.UTF_8));
+            StreamRecord record = present.apply(record(entry.getValue()));
             if (!record.deleted()) {
-                SegmentChain segments = SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()));
+                SegmentChain segments =
+                        SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.ofShard());
                 long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
                 Position needed = new Position(Math.max(0, fromMs), 0);
                 newest.merge(
@@ -134,7 +176,17 @@ public final class Restore {
         return new ArrayList<>(newest.values());
     }
 
-    private Restored rebuild(ArchiveRebuild archive, Backed stream) {
+    private StreamRecord record(ObjectStore.Stored object) throws IOException {
+        StreamRecord record = stored.get(object);
+        if (record == null) {
+            byte[] text = store.get(object.name(), 0, (int) object.bytes());
+            record = StreamRecord.parse(new String(text, StandardCharsets.UTF_8));
+            stored.put(object, record);
+        }
+        return record;
+    }
+
+    private Restored rebuild(ArchiveRebuild archive, Backed stream) throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
             // What lies before the first wanted segment isn't missing.
@@ -163,8 +215,12 @@ public final class Restore {
                 : stream.generation().idText(position);
     }
 
-    /** Takes what is needed of a segment and can be read. Says what can't; null if everything is good. */
-    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive) {
+    /**
+     * Takes the needed part of a segment. Describes its damage; null if there is none.
+     *
+     * @throws IOException if the store fails, which says nothing about the segment
+     */
+    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive) throws IOException {
         List<String> damage = new ArrayList<>();
         try {
             Segment segment = Segment.open(store, part.object());
@@ -181,7 +237,7 @@ public final class Restore {
                 }
             });
             archive.compareWith(segment.end());
-        } catch (IOException e) {
+        } catch (SegmentCodec.Damaged e) {
             archive.skip();
             damage.add(e.getMessage());
         }

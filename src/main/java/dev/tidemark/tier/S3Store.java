@@ -5,6 +5,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -30,11 +32,19 @@ final class S3Store implements ObjectStore {
     /** Most objects in one answer to a listing. */
     private static final int LISTED_MAX = 1_000;
 
+    /** One client for each service. Each has threads and a login of its own, and a node opens stores whenever it gets a shard. */
+    private static final Map<String, S3Client> CLIENTS = new ConcurrentHashMap<>();
+
     private final StoreUrl url;
     private final S3Client client;
 
     S3Store(StoreUrl url) {
         this.url = url;
+        client = CLIENTS.computeIfAbsent(
+                url.region() + " " + url.endpoint() + " " + url.pathStyle(), service -> client(url));
+    }
+
+    private static S3Client client(StoreUrl url) {
         S3ClientBuilder builder = S3Client.builder()
                 .httpClientBuilder(UrlConnectionHttpClient.builder()
                         .connectionTimeout(CONNECT_MAX)
@@ -52,7 +62,7 @@ final class S3Store implements ObjectStore {
         if (url.endpoint() != null) {
             builder.endpointOverride(url.endpoint());
         }
-        client = builder.build();
+        return builder.build();
     }
 
     private interface Call<T> {

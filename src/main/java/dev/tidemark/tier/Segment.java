@@ -86,7 +86,7 @@ final class Segment {
     interface Taker {
         void take(byte[] excerpts);
 
-        /** Hears of a block that can't be read. The next ones follow, unless this throws. */
+        /** Hears of a damaged block. The next ones follow, unless this throws. */
         default void damaged(IOException why) throws IOException {
             throw why;
         }
@@ -125,7 +125,7 @@ final class Segment {
             byte[] excerpts = null;
             try {
                 excerpts = SegmentCodec.readBlock(store.get(name, at, (int) (end - at)));
-            } catch (IOException e) {
+            } catch (SegmentCodec.Damaged e) {
                 taker.damaged(e);
             }
             if (excerpts != null) {

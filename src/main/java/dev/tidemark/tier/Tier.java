@@ -4,7 +4,6 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.function.Consumer;
@@ -22,6 +21,7 @@ public final class Tier {
 
     private final TierIndex index = new TierIndex();
     private final SegmentCache cache;
+    private final boolean ofShard;
     /** Name of the file in the data directory that tells that only the tier has older events. */
     public static final String NEEDED = "needs-tier";
 
@@ -38,29 +38,24 @@ public final class Tier {
     public record Pace(long maxLagMs, int uploadsPerMinute, boolean filesLeave) {}
 
     /**
-     * @param server id of the data directory
      * @param data the data directory
      * @param sources gives the streams of this server
      * @param moved is told of each stream whose safe mark has moved
      */
     public Tier(
             ObjectStore store,
-            String server,
+            TierOwner owner,
             Path data,
             Pace pace,
             Supplier<Collection<TierUpload.Source>> sources,
             Consumer<StreamId> moved,
             Clock clock) {
+        ofShard = owner.isOfShard();
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE));
         figures = new TierFigures(clock, pace.maxLagMs());
-        upload = new TierUpload(
-                new TierObjects(store, index, server, data, clock), sources, moved, clock, pace, figures);
-    }
-
-    /** True if no server has ever copied anything to the store. */
-    public static boolean isNew(ObjectStore store) throws IOException {
-        return store.list(TierObjects.OWNERS, "", 1).isEmpty();
+        upload =
+                new TierUpload(new TierObjects(store, index, owner, data, clock), sources, moved, clock, pace, figures);
     }
 
     /** The safe mark S. */
@@ -80,6 +75,12 @@ public final class Tier {
      */
     public ArchiveReader over(ArchiveReader local, StreamId stream, int stripes) {
         return new TieredArchive(
-                local, index, StreamObjects.of(stream), cache, stream.generation(), stripes == 1 ? 0 : -1);
+                local,
+                index,
+                StreamObjects.of(stream),
+                cache,
+                stream.generation(),
+                stripes == 1 ? 0 : -1,
+                () -> ofShard ? safe(stream) : Position.MAX);
     }
 }

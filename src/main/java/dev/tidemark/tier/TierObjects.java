@@ -29,21 +29,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The objects of the tier, as the server that owns it stores and removes them. Owners are counted: each has an object
- * <code>owner/&lt;epoch&gt;_&lt;id of the data directory&gt;</code>, and the highest counts. The epoch stands in the names of all other objects,
- * so an old server that comes back overwrites nothing. Nothing is removed before what replaces it is stored. Calls block; one thread.
+ * The objects of the tier, as the server that owns it stores and removes them. The epoch of the {@link TierOwner} stands in their names, so
+ * an old server that comes back overwrites nothing. The owner is checked before each change, and again before a new segment counts. Nothing
+ * is removed before what replaces it is stored. Calls block; one thread.
  */
 final class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
-    static final String OWNERS = "owner/";
     /** A newest segment below this size is written again with what came since, so that there are few objects. */
     private static final long SMALL_BYTES = 2 << 20;
+    /** The same while clients wait for uploads. These come many times a second, and each replaced segment stays for a while. */
+    private static final long SMALL_AWAITED_BYTES = 32 << 10;
+
     /** Time for which a replaced segment stays, because somebody may be reading it. */
     private static final long REPLACED_NS = 600_000_000_000L;
 
     private final ObjectStore store;
     private final TierIndex index;
-    private final String server;
+    private final TierOwner owner;
     /** File for a segment that is being packed. */
     private final Path part;
     /** There if the data directory lacks events that only the tier has. */
@@ -52,7 +54,6 @@ final class TierObjects {
     private final Clock clock;
 
     private long epoch;
-    private String owner = "";
     /** Name of the newest record of each stream. */
     private final Map<StreamObjects, String> records = new HashMap<>();
     /** Small segments that can't take more events. */
@@ -62,14 +63,11 @@ final class TierObjects {
 
     private record Replaced(String name, long atNs) {}
 
-    /**
-     * @param server id of the data directory
-     * @param data the data directory
-     */
-    TierObjects(ObjectStore store, TierIndex index, String server, Path data, Clock clock) {
+    /** @param data the data directory */
+    TierObjects(ObjectStore store, TierIndex index, TierOwner owner, Path data, Clock clock) {
         this.store = store;
         this.index = index;
-        this.server = server;
+        this.owner = owner;
         this.part = data.resolve("segment.part");
         this.needed = data.resolve(Tier.NEEDED);
         this.clock = clock;
@@ -82,22 +80,16 @@ final class TierObjects {
         if (index.isLoaded()) {
             return;
         }
-        List<ObjectStore.Stored> owners = store.list(OWNERS, "", Integer.MAX_VALUE);
-        if (owners.isEmpty() && Files.exists(needed)) {
+        String newest = owner.newest();
+        if (newest.isEmpty() && Files.exists(needed)) {
             throw new IOException(
                     "the tier is empty, but older events of this server are only there. Perhaps its disk isn't"
                             + " mounted, or tier.url was changed. If they aren't needed any more, remove " + needed);
         }
-        owner = owners.isEmpty() ? "" : owners.get(owners.size() - 1).name();
-        epoch = owner.isEmpty() ? 0 : Long.parseLong(owner.substring(OWNERS.length(), owner.indexOf('_')));
-        if (!owner.endsWith("_" + server)) {
-            epoch++;
-            owner = OWNERS + StreamObjects.number(epoch) + "_" + server;
-            store(owner, "{}\n");
-        }
+        epoch = owner.begin(newest);
         Map<StreamObjects, List<Part>> parts = new HashMap<>();
         Map<StreamObjects, Position> pruned = new HashMap<>();
-        for (ObjectStore.Stored object : store.list(StreamObjects.ROOT, "", Integer.MAX_VALUE)) {
+        for (ObjectStore.Stored object : owner.listForUploads().objects()) {
             StreamObjects stream = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (stream != null && range != null) {
@@ -110,7 +102,8 @@ final class TierObjects {
         }
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
-            SegmentChain segments = SegmentChain.of(all).behind(pruned.getOrDefault(stream, Position.ZERO));
+            SegmentChain segments =
+                    SegmentChain.of(all, owner.isOfShard()).behind(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
             all.stream()
                     .filter(one -> !segments.parts().contains(one) && segments.covers(one))
@@ -121,11 +114,7 @@ final class TierObjects {
 
     /** @throws IOException if another server has taken the tier over */
     void throwUnlessOwner() throws IOException {
-        List<ObjectStore.Stored> later = store.list(OWNERS, owner, 1);
-        if (!later.isEmpty()) {
-            throw new IOException("another server has taken the tier over ("
-                    + later.get(0).name() + "): nothing more is copied; give each server a prefix of its own");
-        }
+        owner.check();
     }
 
     /** Id of the last event that the tier has; {@link Position#ZERO} if there is none. */
@@ -167,7 +156,7 @@ final class TierObjects {
             store(name, record);
             records.put(objects, name);
             if (newest != null) {
-                store.delete(newest);
+                delete(newest);
             }
         }
     }
@@ -176,7 +165,13 @@ final class TierObjects {
         return store.list(name, "", 1).stream().anyMatch(object -> object.name().equals(name));
     }
 
+    private void delete(String name) throws IOException {
+        owner.check();
+        store.delete(name);
+    }
+
     private void store(String name, String text) throws IOException {
+        owner.check();
         Files.writeString(part, text);
         try {
             store.put(name, part);
@@ -196,19 +191,23 @@ final class TierObjects {
         String last = records.get(objects);
         for (ObjectStore.Stored object : store.list(objects.folder(), "", Integer.MAX_VALUE)) {
             if (!object.name().equals(last)) {
-                store.delete(object.name());
+                delete(object.name());
             }
         }
         if (last != null) {
-            store.delete(last);
+            delete(last);
         }
         records.remove(objects);
     }
 
     // ---- segments
 
-    /** Stores the next segment of a stream; returns its size, or 0 if there is nothing new. */
-    long storeSegment(StreamId stream, ArchiveReader archive) throws IOException {
+    /**
+     * Stores the next segment of a stream; returns its size, or 0 if there is nothing new.
+     *
+     * @param awaited true if a client waits for it
+     */
+    long storeSegment(StreamId stream, ArchiveReader archive, boolean awaited) throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
         Position begin = localBegin(archive);
@@ -216,11 +215,11 @@ final class TierObjects {
             // Retention was faster than the uploads. What is older has expired, too.
             index.remove(objects);
             for (Part old : segments.parts()) {
-                store.delete(old.object().name());
+                delete(old.object().name());
             }
             segments = SegmentChain.EMPTY;
         }
-        if (!segments.isEmpty() && isSmall(segments.last(), begin) && hasAll(segments.last(), archive)) {
+        if (!segments.isEmpty() && isSmall(segments.last(), begin, awaited) && hasAll(segments.last(), archive)) {
             long stored = storeFrom(
                     objects, archive, segments, segments.last().range().after());
             if (stored > 0) {
@@ -238,8 +237,8 @@ final class TierObjects {
                 : removed.get(removed.size() - 1).to();
     }
 
-    private boolean isSmall(Part newest, Position localBegin) {
-        return newest.object().bytes() < SMALL_BYTES
+    private boolean isSmall(Part newest, Position localBegin, boolean awaited) {
+        return newest.object().bytes() < (awaited ? SMALL_AWAITED_BYTES : SMALL_BYTES)
                 && !newest.range().after().isBefore(localBegin)
                 && !full.contains(newest.object().name());
     }
@@ -274,10 +273,13 @@ final class TierObjects {
             }
             StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), epoch);
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(part));
+            owner.check();
             store.put(stored.name(), part);
             if (!store.list(stored.name(), "", 1).contains(stored)) {
                 throw new IOException(stored.name() + " was stored, but isn't there as a whole");
             }
+            // A successor may have listed the tier before the segment was there.
+            owner.check();
             publish(objects, segments, new Part(stored, range));
             return stored.bytes();
         } finally {
@@ -299,7 +301,7 @@ final class TierObjects {
     /** Removes segments that longer ones have replaced some time ago. */
     void removeReplaced() throws IOException {
         while (!replaced.isEmpty() && clock.monotonicNs() - replaced.element().atNs() > REPLACED_NS) {
-            store.delete(replaced.element().name());
+            delete(replaced.element().name());
             replaced.remove();
         }
     }
@@ -358,11 +360,11 @@ final class TierObjects {
             store(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
             for (Part old : segments.parts().subList(0, gone)) {
-                store.delete(old.object().name());
+                delete(old.object().name());
             }
             for (ObjectStore.Stored older : store.list(objects.pruned(), "", Integer.MAX_VALUE)) {
                 if (older.name().compareTo(marker) < 0) {
-                    store.delete(older.name());
+                    delete(older.name());
                 }
             }
         }

@@ -121,6 +121,27 @@ public final class TierUpload {
         run(true);
     }
 
+    /** Uploads the folded events of one stream at once, because a client waits for them. The safe mark tells how far that got. */
+    public void now(Source source) throws IOException {
+        try {
+            objects.load();
+            look(source);
+            Progress stream = streams.get(source.id());
+            if (stream != null && stream.behindSinceNs != 0) {
+                upload(stream, false, true);
+            }
+        } finally {
+            figures.asks(false);
+        }
+    }
+
+    /** Removes the copy of a deleted stream, also one that this server never had. No error if there is none. */
+    public void remove(StreamId stream) throws IOException {
+        objects.load();
+        objects.remove(stream);
+        streams.remove(stream);
+    }
+
     /** Ends uploads under way after the present segment. Any thread. */
     public void stop() {
         stopped = true;
@@ -140,7 +161,7 @@ public final class TierUpload {
             }
             for (Progress stream : due(everything)) {
                 if (!stopped) {
-                    upload(stream, everything);
+                    upload(stream, everything, false);
                 }
             }
             objects.removeReplaced();
@@ -261,7 +282,7 @@ public final class TierUpload {
 
     // ---- work on one stream
 
-    private void upload(Progress stream, boolean everything) throws IOException {
+    private void upload(Progress stream, boolean everything, boolean awaited) throws IOException {
         Source source = stream.source;
         try {
             ArchiveReader archive = source.archive().get();
@@ -271,7 +292,7 @@ public final class TierUpload {
             boolean more = true;
             for (int i = 0; more && !stopped && (everything || i < TURN_SEGMENTS); i++) {
                 figures.asks(true);
-                long stored = objects.storeSegment(source.id(), archive);
+                long stored = objects.storeSegment(source.id(), archive, awaited);
                 if (stored > 0) {
                     figures.stored(stored);
                     copied(source.id(), archive);

@@ -32,21 +32,27 @@ final class TieredArchive implements ArchiveReader {
     private final SegmentCache cache;
     private final Generation generation;
     private final int stripe;
+    private final Supplier<Position> shownMax;
 
-    /** @param stripe stripe of all events; -1 if the stream has several */
+    /**
+     * @param stripe stripe of all events; -1 if the stream has several
+     * @param shownMax gives the highest watermark that clients may see
+     */
     TieredArchive(
             ArchiveReader local,
             TierIndex index,
             StreamObjects stream,
             SegmentCache cache,
             Generation generation,
-            int stripe) {
+            int stripe,
+            Supplier<Position> shownMax) {
         this.local = local;
         this.index = index;
         this.stream = stream;
         this.cache = cache;
         this.generation = generation;
         this.stripe = stripe;
+        this.shownMax = shownMax;
     }
 
     /** Everything up to here is gone from the local disk; {@link Position#ZERO} if nothing is. */
@@ -81,6 +87,11 @@ final class TieredArchive implements ArchiveReader {
     @Override
     public Position watermark() {
         return local.watermark();
+    }
+
+    @Override
+    public Position shownWatermark() {
+        return Position.min(watermark(), shownMax.get());
     }
 
     @Override

@@ -18,8 +18,6 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
-import dev.tidemark.http.exchange.ProblemJson;
-import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.keeper.append.ProducerHistory;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.livelog.StripeAppender;
@@ -116,7 +114,7 @@ class PackageRulesTest {
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");
 
     @ArchTest
-    static final ArchRule CLUSTER = mayUse("cluster", "livelog", "edge", "http");
+    static final ArchRule CLUSTER = mayUse("cluster", "livelog", "http", "ingest", "read", "retention");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");
@@ -131,13 +129,8 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule INNER_PACKAGES_ARE_PRIVATE = classes()
             .should(new ArchCondition<>("keep out of others' inner packages") {
-                private static final Set<Class<?>> SEEN_BY_ALL = Set.of(
-                        StreamArchive.class,
-                        ArchiveCheck.class,
-                        Disk.class,
-                        ProducerHistory.class,
-                        ProblemJson.class,
-                        RequestTarget.class);
+                private static final Set<Class<?>> SEEN_BY_ALL =
+                        Set.of(StreamArchive.class, ArchiveCheck.class, Disk.class, ProducerHistory.class);
 
                 @Override
                 public void check(JavaClass user, ConditionEvents events) {

@@ -1,6 +1,5 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.cluster.SimulatedRedis.Connections;
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.Simulation;
@@ -13,12 +12,19 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * A cluster whose nodes are killed, paused, cut off from Redis, added and sent away, while calls are lost, and starts fail or take long. Never
- * may Redis take appends from two servers of a shard. When all that has ended, each shard is served, and the spread is even.
+ * A cluster whose nodes are killed, paused, cut off from Redis, added and sent away, while calls are lost, and starts fail or take long. Redis
+ * fails over to a replica that lags, and the tier goes away. Events flow meanwhile, and {@link SimulatedShard} checks the invariants. When all
+ * that has ended, each shard is served, the spread is even, and all events reach the tier.
+ *
+ * <p>The nodes are real, and their servers are models. {@link TakeOverOrdersTest} spells out some rare orders of their steps.
  */
 final class ClusterSimulation implements Simulation {
     private static final int SHARDS = 12;
     private static final int TICK_MS = 10;
+    /** Longer ticks make Redis answer later. That saves heartbeats, which take most of a run's time. */
+    private static final int TICK_MS_SLOW = 50;
+
+    private static final int TICK_MS_CALM = 200;
     private static final int STEP_MS = 250;
     private static final int NODES_MAX = 5;
     private static final long CALM_MS_MAX = 200_000;
@@ -27,14 +33,17 @@ final class ClusterSimulation implements Simulation {
     private final FakeClock clock = FakeClock.atStart();
     private final long startNs = clock.monotonicNs();
     final SimulatedRedis redis;
+    final SimulatedTraffic traffic;
     final List<SimulatedNode> nodes = new ArrayList<>();
     private final Map<String, String> starters = new HashMap<>();
     private final List<String> trace = new ArrayList<>();
     private int made;
+    private int tickMs = TICK_MS;
 
     ClusterSimulation(long seed, Mutant mutant) {
         random = new Random(seed);
         redis = new SimulatedRedis(random, clock, mutant);
+        traffic = new SimulatedTraffic(random, clock, redis);
     }
 
     @Override
@@ -54,20 +63,19 @@ final class ClusterSimulation implements Simulation {
         made++;
         String id = "n" + made;
         trace("new node " + id);
-        nodes.add(new SimulatedNode(
-                id, made * 100, redis, random, clock, this::refuses, SHARDS, this::trace, this::started));
+        nodes.add(new SimulatedNode(id, redis, random, clock, this::refuses, SHARDS, this::trace, this::started));
     }
 
-    private Future<Boolean> refuses(String host, int port) {
-        return Future.succeededFuture(nodes.stream()
-                .filter(node -> node.port == port / 100 * 100)
-                .allMatch(node -> node.refuses(port % 100)));
+    private Future<Boolean> refuses(String url) {
+        return Future.succeededFuture(nodes.stream().noneMatch(node -> node.url.equals(url) && !node.dead));
     }
 
     // ---- faults
 
     @Override
     public void run(int steps) {
+        traffic.flows = true;
+        tickMs = random.nextInt(5) == 0 ? TICK_MS : TICK_MS_SLOW;
         int first = 1 + random.nextInt(4);
         for (int i = 0; i < first; i++) {
             add();
@@ -75,6 +83,9 @@ final class ClusterSimulation implements Simulation {
         for (int i = 0; i < steps; i++) {
             if (random.nextInt(4) == 0) {
                 fault();
+            }
+            if (random.nextInt(8) == 0) {
+                storageFault();
             }
             pass(STEP_MS);
         }
@@ -121,46 +132,52 @@ final class ClusterSimulation implements Simulation {
         }
     }
 
+    private void storageFault() {
+        if (random.nextInt(3) == 0) {
+            startUnheard(random.nextInt(SHARDS));
+            trace("Redis fails over");
+            redis.failOver();
+        }
+        redis.replicaLags = random.nextInt(3) == 0;
+        traffic.tierAway = random.nextInt(6) == 0;
+        trace("the replica " + (redis.replicaLags ? "lags" : "follows") + ", the tier is "
+                + (traffic.tierAway ? "away" : "there"));
+    }
+
+    /** A node claims a shard and its tier just before a failover, and dies before any other node has heard of that. */
+    private void startUnheard(int shard) {
+        SimulatedServer server = redis.claim(shard, "unheard", redis.epoch(shard) + 1);
+        if (server != null && server.seeTierOwner() && server.restore()) {
+            trace("the tier is claimed by " + server);
+        }
+    }
+
     private List<SimulatedNode> living() {
         return nodes.stream().filter(node -> !node.dead && !node.leaving).toList();
     }
 
     void pass(long ms) {
-        for (long passed = 0; passed < ms; passed += TICK_MS) {
-            clock.advanceMs(TICK_MS);
+        for (long passed = 0; passed < ms; passed += tickMs) {
+            clock.advanceMs(tickMs);
             redis.drain();
             List.copyOf(nodes).forEach(SimulatedNode::run);
-            checkAppends();
+            traffic.tick(nodes);
+            redis.checkConnections();
         }
         for (SimulatedNode node : living()) {
             int shard = random.nextInt(SHARDS);
             String url = node.node.url(shard);
-            if (url != null
-                    && refuses("host", Integer.parseInt(url.substring(url.lastIndexOf(':') + 1)))
-                            .result()) {
-                node.node.refused(shard, url);
+            if (url != null && refuses(url).result()) {
+                node.node.refused(url);
             }
         }
     }
 
     // ---- checks
 
-    /** Two servers of a shard must never append, whatever the nodes believe. */
-    private void checkAppends() {
-        long appending = 0;
-        for (Connections server : redis.connections) {
-            if (server.open && server.appends) {
-                if ((appending >> server.shard & 1) != 0) {
-                    throw new AssertionError("Redis takes appends from two servers: " + redis.connections);
-                }
-                appending |= 1L << server.shard;
-            }
-        }
-    }
-
     private void started(String node, int shard, long epoch) {
         String other = starters.putIfAbsent(shard + ":" + epoch, node);
-        if (other != null) {
+        if (other != null && !redis.mayRepeat(shard, epoch)) {
             throw new AssertionError(
                     other + " and " + node + " start shard " + shard + " under the same epoch " + epoch);
         }
@@ -170,6 +187,9 @@ final class ClusterSimulation implements Simulation {
         trace("calm");
         redis.away = false;
         redis.lossy = 0;
+        redis.replicaLags = false;
+        traffic.tierAway = false;
+        traffic.flows = false;
         for (SimulatedNode node : nodes) {
             node.paused = false;
             node.cut = false;
@@ -177,6 +197,9 @@ final class ClusterSimulation implements Simulation {
             node.slow = 0;
         }
         int before = starts();
+        // A node that was silent until now may still be taken for dead, although all looks well.
+        pass(3_000);
+        tickMs = TICK_MS_CALM;
         settle();
         int settled = starts();
         if (settled - before > 3 * SHARDS) {
@@ -186,6 +209,7 @@ final class ClusterSimulation implements Simulation {
         if (starts() != settled || !trouble().isEmpty()) {
             throw new AssertionError("a settled cluster moves shards; " + trouble());
         }
+        living().forEach(traffic::drain);
     }
 
     /** Waits until all is as it should be. */
@@ -236,12 +260,13 @@ final class ClusterSimulation implements Simulation {
         for (int shard = 0; shard < SHARDS; shard++) {
             int wanted = shard;
             List<SimulatedNode> serving = living().stream()
-                    .filter(node -> node.node.isHere(wanted) && !node.refuses(wanted) && node.servers.get(wanted).open)
+                    .filter(node ->
+                            node.node.isHere(wanted) && node.servers.get(wanted).works())
                     .toList();
             if (serving.size() != 1) {
                 return serving.size() + " servers of shard " + shard;
             }
-            String url = "http://host:" + (serving.get(0).port + shard);
+            String url = serving.get(0).url;
             if (!living().stream().allMatch(node -> url.equals(node.node.url(wanted)))) {
                 return "some don't know " + url;
             }

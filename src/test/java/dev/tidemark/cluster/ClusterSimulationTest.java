@@ -1,9 +1,13 @@
 package dev.tidemark.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.fold.Simulation;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ClusterSimulationTest {
@@ -21,5 +25,25 @@ class ClusterSimulationTest {
     @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     void aBugIsFound(Mutant mutant) {
         Simulation.assertFound(mutant.toString(), seed -> new ClusterSimulation(seed, mutant));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TRIMS_BY_W, events are trimmed that the tier lacks",
+        "TAKES_WITHOUT_THE_REPLICA, acknowledged events are lost",
+        "RECONNECTS_WITHOUT_THE_EPOCH, writes of two owners are accepted"
+    })
+    void aBugBreaksItsInvariant(Mutant mutant, String invariant) {
+        assertTrue(LongStream.rangeClosed(1, Simulation.SEEDS_TO_FIND)
+                .anyMatch(seed -> failure(seed, mutant).startsWith(invariant)));
+    }
+
+    private static String failure(long seed, Mutant mutant) {
+        try {
+            new ClusterSimulation(seed, mutant).run(Simulation.STEPS);
+            return "";
+        } catch (AssertionError found) {
+            return found.getMessage();
+        }
     }
 }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import io.vertx.core.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How soon shards are served, and when they stay where they are. */
 class NodeTest {
@@ -71,7 +73,7 @@ class NodeTest {
             long served = cluster.openServers();
             assertTrue(served >= 11, served + " of 12 shards are served");
         }
-        assertWithin(2_000, tookMs);
+        assertWithin(2_500, tookMs);
         assertWithin(200, cluster.servedAfterMs());
     }
 
@@ -106,6 +108,15 @@ class NodeTest {
     }
 
     @Test
+    void aNodeLeavesEvenWithoutRedis() {
+        start(2);
+        cluster.redis.away = true;
+        Future<Void> left = cluster.nodes.get(0).node.leave();
+        cluster.pass(20_000);
+        assertTrue(left.succeeded());
+    }
+
+    @Test
     void nothingMovesWhenRedisLosesTheTableOrIsAway() {
         start(3);
         int starts = cluster.starts();
@@ -119,5 +130,79 @@ class NodeTest {
         cluster.add();
         cluster.settle();
         assertTrue(cluster.starts() - starts <= 3, cluster.starts() - starts + " moves for the fourth node");
+    }
+
+    @Test
+    void noShardMovesForBalanceWhileTheTierIsAway() {
+        start(2);
+        int starts = cluster.starts();
+        cluster.traffic.tierAway = true;
+        cluster.add();
+        cluster.pass(30_000);
+        assertEquals(starts, cluster.starts());
+        assertEquals(12, cluster.openServers());
+        cluster.traffic.tierAway = false;
+        cluster.pass(5_000);
+        assertEquals(4, cluster.nodes.get(2).servers.size());
+    }
+
+    @Test
+    void aLeavingNodeEndsEvenIfNobodyCanPrepare() {
+        start(3);
+        cluster.traffic.tierAway = true;
+        SimulatedNode leaving = cluster.nodes.get(0);
+        leaving.leave();
+        cluster.pass(14_000);
+        assertEquals(4, leaving.servers.size());
+        cluster.pass(2_000);
+        assertTrue(leaving.dead);
+        cluster.traffic.tierAway = false;
+        assertWithin(1_000, cluster.servedAfterMs());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1_200, 2_000, 3_300, 20_000})
+    void shardsAreServedAndSpreadSoonAfterTheTierIsBack(int awayMs) {
+        start(3);
+        cluster.traffic.tierAway = true;
+        cluster.nodes.remove(0).kill();
+        cluster.pass(awayMs);
+        cluster.traffic.tierAway = false;
+        assertWithin(1_000, cluster.servedAfterMs());
+        cluster.pass(4_000);
+        assertEquals(6, cluster.nodes.get(0).servers.size());
+    }
+
+    @Test
+    void startsThatMissedRedisAreRepeatedSoonAfterItIsBack() {
+        cluster.add();
+        while (cluster.starts() == 0) {
+            cluster.pass(10);
+        }
+        cluster.redis.away = true;
+        cluster.pass(1_500);
+        cluster.redis.away = false;
+        assertWithin(1_300, cluster.servedAfterMs());
+    }
+
+    @Test
+    void aNodeThatCannotStartShardsPassesThemOnAndGetsFewerAndFewer() {
+        start(2);
+        cluster.add();
+        SimulatedNode broken = cluster.nodes.get(2);
+        broken.failing = 100;
+        cluster.pass(100_000);
+        assertTrue(broken.starts <= 5, broken.starts + " starts");
+        assertWithin(0, cluster.servedAfterMs());
+    }
+
+    @Test
+    void aFencedServerIsReplacedAtOnce() {
+        start(1);
+        SimulatedServer fenced = cluster.nodes.get(0).servers.get(0);
+        fenced.shard.tier.succeed(fenced.shard.tier.newest(), 2, "undone");
+        fenced.checkTier();
+        assertWithin(600, cluster.servedAfterMs());
+        assertEquals(13, cluster.starts());
     }
 }

@@ -1,27 +1,28 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.cluster.SimulatedRedis.Connections;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** A process with a real {@link Node}. Its servers of shards do nothing but claim their prefix. */
+/** A process with a real {@link Node}. Its servers of shards are models. */
 final class SimulatedNode implements ShardHost {
     final String id;
-    final int port;
+    final String url;
     final SimulatedLoop loop;
     final Node node;
     private final SimulatedRedis redis;
     private final Random random;
     private final Consumer<String> trace;
     private final Starts onStart;
-    final Map<Integer, Connections> servers = new TreeMap<>();
-    /** Percentages of starts that fail, and that take long. */
+    final Map<Integer, SimulatedServer> servers = new TreeMap<>();
+    /** Percentages of starts that fail, and of starts and preparations that take long. */
     int failing;
 
     int slow;
@@ -31,6 +32,7 @@ final class SimulatedNode implements ShardHost {
     int starts;
     boolean paused;
     boolean cut;
+    boolean tierAway;
     boolean dead;
     boolean leaving;
 
@@ -41,7 +43,6 @@ final class SimulatedNode implements ShardHost {
 
     SimulatedNode(
             String id,
-            int port,
             SimulatedRedis redis,
             Random random,
             FakeClock clock,
@@ -50,14 +51,13 @@ final class SimulatedNode implements ShardHost {
             Consumer<String> trace,
             Starts onStart) {
         this.id = id;
-        this.port = port;
+        this.url = "http://" + id;
         this.redis = redis;
         this.random = random;
         this.trace = trace;
         this.onStart = onStart;
         loop = new SimulatedLoop(clock);
-        node = new Node(
-                new Node.Options(id, "host", port, shards, 2_500), redis.table(() -> cut), this, probe, loop, clock);
+        node = new Node(new Node.Options(id, url, shards, 2_500), redis.table(() -> cut), this, probe, loop, clock);
         node.start();
     }
 
@@ -85,10 +85,26 @@ final class SimulatedNode implements ShardHost {
         });
     }
 
-    /** True if nobody listens on the port. */
-    boolean refuses(int shard) {
-        Connections server = servers.get(shard);
-        return dead || server == null || !server.appends;
+    @Override
+    public Future<Void> flush(int shard) {
+        Promise<Void> flushed = Promise.promise();
+        loop.schedule(random.nextInt(100) < slow ? 3_000 : 1, flushed::complete);
+        return flushed.future();
+    }
+
+    @Override
+    public Future<Void> prepare(int shard, long epoch) {
+        Promise<Void> prepared = Promise.promise();
+        loop.schedule(1 + random.nextInt(random.nextInt(100) < slow ? 5_000 : 100), () -> {
+            trace.accept(id + (tierAway ? " fails to prepare" : " prepares") + " shard " + shard + " under " + epoch);
+            prepared.handle(tierAway ? Future.failedFuture("the tier is away") : Future.succeededFuture());
+        });
+        return prepared.future();
+    }
+
+    @Override
+    public boolean isFenced(int shard) {
+        return servers.get(shard).isFenced();
     }
 
     @Override
@@ -99,7 +115,7 @@ final class SimulatedNode implements ShardHost {
         boolean fails = random.nextInt(100) < failing;
         int ms = random.nextInt(100) < slow ? 5_000 : 100;
         loop.schedule(1 + random.nextInt(ms), () -> {
-            Connections server = cut ? null : redis.claim(shard, id, epoch);
+            SimulatedServer server = cut ? null : redis.claim(shard, id, epoch);
             if (server == null) {
                 trace.accept(id + " is refused: shard " + shard + " under " + epoch);
                 started.fail("refused");
@@ -107,14 +123,13 @@ final class SimulatedNode implements ShardHost {
             }
             trace.accept(id + " claims " + server);
             servers.put(shard, server);
-            loop.schedule(1 + random.nextInt(ms), () -> {
-                if (fails || !server.open) {
+            takeSteps(server.startSteps().iterator(), ms / 4, succeeded -> {
+                if (fails || !succeeded) {
                     trace.accept(id + " fails to start " + server);
                     server.open = false;
                     servers.remove(shard);
                     started.fail("failed");
                 } else {
-                    server.appends = true;
                     started.complete();
                 }
             });
@@ -122,12 +137,24 @@ final class SimulatedNode implements ShardHost {
         return started.future();
     }
 
+    /** Takes the steps of a start. Anything may happen between two of them. */
+    private void takeSteps(Iterator<BooleanSupplier> steps, int pauseMsMax, Consumer<Boolean> ended) {
+        loop.schedule(1 + random.nextInt(pauseMsMax), () -> {
+            boolean succeeded = !tierAway && steps.next().getAsBoolean();
+            if (succeeded && steps.hasNext()) {
+                takeSteps(steps, pauseMsMax, ended);
+            } else {
+                ended.accept(succeeded);
+            }
+        });
+    }
+
     @Override
     public Future<Void> stop(int shard, boolean inOrder) {
         Promise<Void> stopped = Promise.promise();
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
         loop.schedule(1 + random.nextInt(inOrder ? 300 : stopMs), () -> {
-            Connections server = servers.remove(shard);
+            SimulatedServer server = servers.remove(shard);
             if (server != null) {
                 server.open = false;
             }

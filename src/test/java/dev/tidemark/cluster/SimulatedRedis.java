@@ -5,42 +5,30 @@ import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.livelog.ClusterTable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Redis as a cluster uses it: the table, and the claim of each shard's prefix with the connections that it ends. */
+/**
+ * Redis as a cluster uses it: the table, and the prefix of each shard. Its replica is one tick behind, or stands still for a while. A failover
+ * loses the owners and events that the replica lacks.
+ */
 final class SimulatedRedis {
     /** A bug that somebody might build in. */
     enum Mutant {
         NONE,
         STARTS_WITHOUT_THE_FENCE,
         GIVES_WITHOUT_COMPARING,
-        CLAIMS_WITHOUT_THE_EPOCH
-    }
-
-    /** Connections of one server of a shard. */
-    static final class Connections {
-        final int shard;
-        final String node;
-        final long epoch;
-        boolean open = true;
-        boolean appends;
-
-        Connections(int shard, String node, long epoch) {
-            this.shard = shard;
-            this.node = node;
-            this.epoch = epoch;
-        }
-
-        @Override
-        public String toString() {
-            return "shard " + shard + " on " + node + " under " + epoch;
-        }
+        CLAIMS_WITHOUT_THE_EPOCH,
+        /** An old owner writes the owner's key again without comparing claims, and so revives its live log. */
+        RECONNECTS_WITHOUT_THE_EPOCH,
+        /** Neither the claim nor the fence waits for the replica; appends still do. */
+        TAKES_WITHOUT_THE_REPLICA,
+        APPENDS_WITHOUT_THE_REPLICA,
+        TRIMS_BY_W
     }
 
     private static final int TIMEOUT_MS = 1_000;
@@ -50,8 +38,12 @@ final class SimulatedRedis {
     private final Mutant mutant;
     private final Map<String, String> nodes = new HashMap<>();
     private final Map<Integer, ClusterTable.Owner> shards = new HashMap<>();
-    private final Map<Integer, Long> claims = new HashMap<>();
-    final List<Connections> connections = new ArrayList<>();
+    private final Map<Integer, ClusterTable.Owner> shardsOfReplica = new HashMap<>();
+    /** The highest epoch of each shard that a failover took out of the table. */
+    private final Map<Integer, Long> undone = new HashMap<>();
+
+    private final Map<Integer, SimulatedShard> prefixes = new TreeMap<>();
+    boolean replicaLags;
     boolean away;
     /** Percentage of calls whose answers are lost. */
     int lossy;
@@ -63,7 +55,37 @@ final class SimulatedRedis {
     }
 
     void drain() {
+        if (!replicaLags && !away) {
+            shardsOfReplica.putAll(shards);
+            prefixes.values().forEach(SimulatedShard::replicate);
+        }
         loop.drain();
+    }
+
+    void checkConnections() {
+        prefixes.values().forEach(SimulatedShard::checkConnections);
+    }
+
+    void failOver() {
+        shards.forEach((shard, row) -> {
+            if (!row.equals(shardsOfReplica.get(shard))) {
+                undone.merge(shard, row.epoch(), Math::max);
+            }
+        });
+        shards.clear();
+        shards.putAll(shardsOfReplica);
+        prefixes.values().forEach(SimulatedShard::failOver);
+        away = false;
+    }
+
+    /** True if the table may give an epoch a second time, because of a failover. */
+    boolean mayRepeat(int shard, long epoch) {
+        return epoch <= undone.getOrDefault(shard, 0L);
+    }
+
+    /** The epoch of a shard in the table. */
+    long epoch(int shard) {
+        return shards.containsKey(shard) ? shards.get(shard).epoch() : 0;
     }
 
     /** Loses the table. */
@@ -120,20 +142,9 @@ final class SimulatedRedis {
 
     /** Claims a shard's prefix, and ends the connections of others. Returns null if a later owner has it. */
     @Nullable
-    Connections claim(int shard, String node, long epoch) {
-        if (away) {
-            return null;
-        }
-        if (claims.getOrDefault(shard, 0L) >= epoch && mutant != Mutant.CLAIMS_WITHOUT_THE_EPOCH) {
-            return null;
-        }
-        claims.put(shard, epoch);
-        if (mutant != Mutant.STARTS_WITHOUT_THE_FENCE) {
-            connections.stream().filter(other -> other.shard == shard).forEach(other -> other.open = false);
-        }
-        connections.removeIf(other -> !other.open);
-        Connections ours = new Connections(shard, node, epoch);
-        connections.add(ours);
-        return ours;
+    SimulatedServer claim(int shard, String node, long epoch) {
+        SimulatedServer server =
+                new SimulatedServer(prefixes.computeIfAbsent(shard, SimulatedShard::new), node, epoch, mutant);
+        return !away && server.take() ? server : null;
     }
 }

@@ -7,6 +7,7 @@ import dev.tidemark.edge.Connections;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.Clock;
@@ -33,6 +34,9 @@ final class EdgeFixture implements AutoCloseable {
     /** Deadlines short enough to wait for. */
     static final HttpOptions.Timeouts SHORT = new HttpOptions.Timeouts(2_000, 700, 500, 1_000, 400, 400, 1_000, 0);
 
+    static final String SECRET = "0123456789abcdef";
+    static final long HOLD_MS = 700;
+
     final FakeReads reads = new FakeReads();
     final FakeIngest ingest = new FakeIngest(reads);
     final List<String> blocked = new CopyOnWriteArrayList<>();
@@ -41,6 +45,11 @@ final class EdgeFixture implements AutoCloseable {
     final Vertx vertx;
     final int port;
     final HttpEdge edge;
+    /** The edge that calls the fakes. */
+    final HttpEdge owner;
+
+    final SettableShards shards = new SettableShards();
+    final SettableShards ownerShards = new SettableShards();
     private final String deployment;
 
     final FoldRequests folds = name -> reads.streams.containsKey(name.value())
@@ -59,6 +68,11 @@ final class EdgeFixture implements AutoCloseable {
     }
 
     EdgeFixture(HttpOptions options, long bodiesBytesMax, int connectionsMax) {
+        this(options, bodiesBytesMax, connectionsMax, false);
+    }
+
+    /** @param forwards true if clients reach a node that forwards to a second edge */
+    EdgeFixture(HttpOptions options, long bodiesBytesMax, int connectionsMax, boolean forwards) {
         vertx = Vertx.vertx(new VertxOptions()
                 .setEventLoopPoolSize(2)
                 .setBlockedThreadCheckInterval(100)
@@ -70,20 +84,33 @@ final class EdgeFixture implements AutoCloseable {
                 .blockedThreadChecker()
                 .setThreadBlockedHandler(event ->
                         blocked.add(event.thread().getName() + " for " + event.duration() / 1_000_000 + " ms"));
-        edge = new HttpEdge(
+        Front.Options front = forwards ? new Front.Options(shards, SECRET, HOLD_MS, "http://first", false) : null;
+        edge = newEdge(front, options, bodiesBytesMax, connectionsMax);
+        if (forwards) {
+            ownerShards.here = true;
+            Front.Options forNodes = new Front.Options(ownerShards, SECRET, HOLD_MS, "http://owner", true);
+            owner = newEdge(forNodes, options.forNodes("127.0.0.1", 0), bodiesBytesMax, connectionsMax);
+            await(vertx.deployVerticle(owner));
+            shards.moveTo(owner.port());
+        } else {
+            owner = edge;
+        }
+        deployment = await(vertx.deployVerticle(edge));
+        port = edge.port();
+    }
+
+    private HttpEdge newEdge(
+            Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
+        return new HttpEdge(
                 vertx,
-                ingest,
-                reads,
-                folds,
-                () -> checks,
+                new Backend(ingest, reads, folds, () -> checks),
+                front,
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),
                 new Connections(connectionsMax, memory(), memory()),
                 AccessControl.open(vertx, Clock.system()),
                 new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
                 Clock.system());
-        deployment = await(vertx.deployVerticle(edge));
-        port = edge.port();
     }
 
     private static ConnectionMemory memory() {

@@ -18,19 +18,20 @@ public final class RedisCluster implements AutoCloseable {
     private static final int PORT_MAX = 55_535;
 
     private final Path directory;
+    private final String host;
     /** The primaries, and then the replica of each. */
     private final List<RedisProcess> nodes = new ArrayList<>();
 
     public RedisCluster() throws IOException {
+        this("127.0.0.1");
+    }
+
+    /** @param host address of this machine, under which the nodes are reached */
+    public RedisCluster(String host) throws IOException {
+        this.host = host;
         directory = Files.createTempDirectory("tidemark-cluster");
         for (int i = 0; i < 2 * PRIMARIES; i++) {
-            nodes.add(RedisProcess.start(
-                    Files.createDirectory(directory.resolve(Integer.toString(i))),
-                    port(),
-                    "--cluster-enabled",
-                    "yes",
-                    "--cluster-node-timeout",
-                    "1000"));
+            nodes.add(start(Files.createDirectory(directory.resolve(Integer.toString(i))), port()));
         }
         for (int i = 0; i < PRIMARIES; i++) {
             List<String> command = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
@@ -44,7 +45,7 @@ public final class RedisCluster implements AutoCloseable {
         // Each meets each, because word of the others comes only once a second.
         for (RedisProcess node : nodes) {
             for (RedisProcess other : nodes.subList(0, nodes.indexOf(node))) {
-                node.ask("CLUSTER", "MEET", "127.0.0.1", Integer.toString(other.port()));
+                node.ask("CLUSTER", "MEET", host, Integer.toString(other.port()));
             }
         }
         for (int i = 0; i < PRIMARIES; i++) {
@@ -59,6 +60,20 @@ public final class RedisCluster implements AutoCloseable {
         for (RedisProcess replica : nodes.subList(PRIMARIES, nodes.size())) {
             awaitInfo(replica, "INFO", "replication", "master_link_status:up");
         }
+    }
+
+    private RedisProcess start(Path files, int port) throws IOException {
+        return RedisProcess.start(
+                files,
+                port,
+                RedisProcess.reachedAt(host, "--cluster-enabled", "yes", "--cluster-node-timeout", "1000"));
+    }
+
+    /** Starts a primary again that was killed and replaced. Waits until it could take over again. */
+    public void restartAsReplica(RedisProcess killed) throws IOException {
+        RedisProcess again = start(killed.directory(), killed.port());
+        nodes.set(nodes.indexOf(killed), again);
+        awaitInfo(again, "INFO", "replication", "master_link_status:up");
     }
 
     private static int port() throws IOException {
@@ -76,7 +91,7 @@ public final class RedisCluster implements AutoCloseable {
 
     public String url() {
         return nodes.stream()
-                .map(node -> "127.0.0.1:" + node.port())
+                .map(node -> host + ":" + node.port())
                 .collect(Collectors.joining(",", "redis+cluster://", ""));
     }
 

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A Redis of a test's own, with any configuration. The one that is shipped, or the one in the folder that {@code tidemark.redis.path}
@@ -93,8 +94,14 @@ public final class RedisProcess implements AutoCloseable {
                 port);
     }
 
+    /** Configuration with which a Redis is reached under {@code host}, followed by {@code more}. */
+    public static String[] reachedAt(String host, String... more) {
+        return Stream.concat(Stream.of(("--protected-mode no --bind " + binds(host)).split(" ")), Stream.of(more))
+                .toArray(String[]::new);
+    }
+
     /** The addresses to listen on, so that a Redis is reached under {@code host}, and by this class. */
-    public static String binds(String host) {
+    private static String binds(String host) {
         return host.equals("127.0.0.1") ? host : host + " 127.0.0.1";
     }
 

@@ -124,6 +124,22 @@ class RetentionRoundTest {
     }
 
     @Test
+    void aTrimThatRemovesNothingIsNotAskedForWithEachBeat() {
+        succeeded(world.append(3));
+        Position tail = world.seal();
+        status = folded(tail);
+        world.folded(world.liveStream(), 0, tail, 3);
+        changed();
+        beats(61_000);
+        folds.get(0).complete();
+
+        beats(RetentionRound.IN_VAIN_LOOK_MS - 200);
+        assertEquals(1, folds.size());
+        changed();
+        assertEquals(2, folds.size());
+    }
+
+    @Test
     void aFoldThatFailedIsTriedAgainWhenItsBackOffIsOver() {
         succeeded(world.append(3));
         world.seal();

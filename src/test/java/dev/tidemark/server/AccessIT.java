@@ -12,7 +12,6 @@ import io.vertx.ext.auth.JWTOptions;
 import io.vertx.ext.auth.PubSecKeyOptions;
 import io.vertx.ext.auth.jwt.JWTAuth;
 import io.vertx.ext.auth.jwt.JWTAuthOptions;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,11 +22,9 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -42,10 +39,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -58,7 +52,6 @@ class AccessIT {
     private static final Rights ADMIN = new Rights(List.of(), List.of(), true, false);
     private static final Rights ORDERS = new Rights(List.of("orders/"), List.of(), false, false);
     private static final Rights WRITER = new Rights(List.of(), List.of("orders/"), false, false);
-    private static final Rights SCRAPER = new Rights(List.of(), List.of(), false, true);
 
     @TempDir
     static Path dir;
@@ -73,7 +66,7 @@ class AccessIT {
 
     @BeforeAll
     static void start() throws Exception {
-        certificate("first");
+        SelfSigned.certificate(dir, "first");
         tokens = new TokensFile(dir.resolve("tokens.yaml"));
         admin = tokens.create("admin", ADMIN, Long.MAX_VALUE);
         reader = tokens.create("reader", ORDERS, Long.MAX_VALUE);
@@ -81,7 +74,8 @@ class AccessIT {
         Files.writeString(dir.resolve("tokens.yaml"), "broken: {sha256: 12, reed: [\n", StandardOpenOption.APPEND);
         issuer = KeyPairGenerator.getInstance("RSA").generateKeyPair();
         Files.writeString(
-                dir.resolve("issuer.pem"), pem("PUBLIC KEY", issuer.getPublic().getEncoded()));
+                dir.resolve("issuer.pem"),
+                SelfSigned.pem("PUBLIC KEY", issuer.getPublic().getEncoded()));
         server = ServerProcess.start(
                 dir.resolve("data"),
                 Map.of(
@@ -91,7 +85,7 @@ class AccessIT {
                         "TIDEMARK_AUTH_JWT_KEY", dir.resolve("issuer.pem").toString(),
                         "TIDEMARK_AUTH_JWT_AUDIENCE", "streams",
                         "TIDEMARK_RESP_PORT", "0"));
-        client = client();
+        client = SelfSigned.client();
         assertEquals(201, append("orders/1", admin));
         assertEquals(201, append("secrets", admin));
     }
@@ -99,60 +93,6 @@ class AccessIT {
     @AfterAll
     static void stop() {
         server.close();
-    }
-
-    // ---- certificates, made by the JDK's keytool
-
-    private static void certificate(String name) throws Exception {
-        Path store = dir.resolve(name + ".p12");
-        Process keytool = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "keytool")
-                                .toString(),
-                        "-genkeypair",
-                        "-alias",
-                        "it",
-                        "-keyalg",
-                        "EC",
-                        "-dname",
-                        "CN=" + name,
-                        "-storetype",
-                        "PKCS12",
-                        "-keystore",
-                        store.toString(),
-                        "-storepass",
-                        "secret")
-                .redirectErrorStream(true)
-                .start();
-        keytool.getInputStream().readAllBytes();
-        assertEquals(0, keytool.waitFor());
-        KeyStore made = KeyStore.getInstance(store.toFile(), "secret".toCharArray());
-        replace("cert.pem", pem("CERTIFICATE", made.getCertificate("it").getEncoded()));
-        replace(
-                "key.pem",
-                pem("PRIVATE KEY", made.getKey("it", "secret".toCharArray()).getEncoded()));
-    }
-
-    private static void replace(String file, String text) throws IOException {
-        Path fresh = Files.writeString(dir.resolve(file + ".new"), text);
-        Files.move(fresh, dir.resolve(file), StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    private static String pem(String type, byte[] der) {
-        String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
-        return "-----BEGIN " + type + "-----\n" + base64 + "\n-----END " + type + "-----\n";
-    }
-
-    private static SSLContext tls() throws Exception {
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, new TrustManager[] {new TrustingAll()}, null);
-        return tls;
-    }
-
-    private static HttpClient client() throws Exception {
-        return HttpClient.newBuilder()
-                .sslContext(tls())
-                .version(HttpClient.Version.HTTP_1_1)
-                .build();
     }
 
     // ---- requests
@@ -244,7 +184,7 @@ class AccessIT {
     void aRenewedCertificateIsForNewConnectionsAndBreaksNoOldOne() throws Exception {
         Heard old = follow("orders%2F1", "tidemark.v1", "bearer." + reader);
         assertTrue(old.next().startsWith("{\"type\":\"hello\""));
-        certificate("second");
+        SelfSigned.certificate(dir, "second");
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> subject().equals("CN=second"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
@@ -260,7 +200,8 @@ class AccessIT {
     private static String subject() throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create(server.url() + "/health/live"))
                 .build();
-        Certificate[] shown = client().send(request, BodyHandlers.ofString())
+        Certificate[] shown = SelfSigned.client()
+                .send(request, BodyHandlers.ofString())
                 .sslSession()
                 .orElseThrow()
                 .getPeerCertificates();
@@ -278,7 +219,7 @@ class AccessIT {
     }
 
     private static String respSubject() throws Exception {
-        try (SSLSocket socket = (SSLSocket) tls().getSocketFactory().createSocket("127.0.0.1", respPort())) {
+        try (SSLSocket socket = (SSLSocket) SelfSigned.tls().getSocketFactory().createSocket("127.0.0.1", respPort())) {
             socket.startHandshake();
             Certificate[] shown = socket.getSession().getPeerCertificates();
             return ((X509Certificate) shown[0]).getSubjectX500Principal().getName();
@@ -322,7 +263,7 @@ class AccessIT {
                     new JWTAuthOptions()
                             .addPubSecKey(new PubSecKeyOptions()
                                     .setAlgorithm("RS256")
-                                    .setBuffer(pem(
+                                    .setBuffer(SelfSigned.pem(
                                             "PRIVATE KEY", issuer.getPrivate().getEncoded()))));
             JsonObject claims = JsonObject.of("sub", "web", "tidemark", JsonObject.of("read", JsonArray.of("orders/")));
             JWTOptions good = new JWTOptions().setAlgorithm("RS256").addAudience("streams");
@@ -390,31 +331,6 @@ class AccessIT {
         public @Nullable CompletionStage<?> onClose(WebSocket socket, int code, String reason) {
             all.add("closed " + code);
             return null;
-        }
-    }
-
-    private static final class TrustingAll extends X509ExtendedTrustManager {
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type, java.net.Socket socket) {}
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type, java.net.Socket socket) {}
-
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type, javax.net.ssl.SSLEngine engine) {}
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type, javax.net.ssl.SSLEngine engine) {}
-
-        @Override
-        public void checkClientTrusted(X509Certificate[] chain, String type) {}
-
-        @Override
-        public void checkServerTrusted(X509Certificate[] chain, String type) {}
-
-        @Override
-        public X509Certificate[] getAcceptedIssuers() {
-            return new X509Certificate[0];
         }
     }
 }

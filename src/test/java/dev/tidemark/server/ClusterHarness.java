@@ -18,8 +18,7 @@ final class ClusterHarness implements AutoCloseable {
     private static final int STREAMS = 12;
     private static final int PAUSE_MS = 6_000;
     private static final int TIER_AWAY_MS = 5_000;
-    /** Time for the cluster to deal its shards anew while producers write. */
-    private static final int DEAL_MS = 1_000;
+
     /** Delay of a timer that tells that the machine stood still. */
     private static final int STALLED_MS = 500;
 
@@ -28,10 +27,10 @@ final class ClusterHarness implements AutoCloseable {
     private final LocalCluster cluster;
     private final List<ClusterStream> streams = new ArrayList<>();
 
-    ClusterHarness(Path dir, NodeNetwork network, long seed) throws IOException {
+    ClusterHarness(Path dir, NodeNetwork network, ClusterRedis redis, long seed) throws IOException {
         this.seed = seed;
         random = new Random(seed);
-        cluster = new LocalCluster(dir, network);
+        cluster = new LocalCluster(dir, network, redis);
     }
 
     /** Starts the nodes and creates the streams. */
@@ -50,8 +49,11 @@ final class ClusterHarness implements AutoCloseable {
         try (StallMeter meter = new StallMeter()) {
             streams.forEach(stream -> stream.writer().start());
             awaitAppends();
+            streams.forEach(stream -> stream.checkMarks(node, ledger));
             long silenceMs = during(() -> inject(fault, node, ledger), ledger);
+            streams.forEach(stream -> stream.checkMarks(node, ledger));
             long repairMs = during(() -> repair(fault, node, ledger), ledger);
+            streams.forEach(stream -> stream.checkMarks(node, ledger));
             streams.forEach(stream -> stream.writer().stopSoon());
             streams.forEach(stream -> stream.writer().stop());
             for (ClusterStream stream : streams) {
@@ -112,16 +114,17 @@ final class ClusterHarness implements AutoCloseable {
                 Thread.sleep(PAUSE_MS);
             }
             case NODE_STOPPED -> cluster.stop(node, ledger);
-            case REDIS_KILLED -> cluster.killRedis();
+            case REDIS_KILLED ->
+                cluster.killRedis(streams.get(random.nextInt(STREAMS)).name());
             case TIER_AWAY -> {
                 cluster.takeTier();
                 Thread.sleep(TIER_AWAY_MS);
-                // A shard that was just moving can't start before that.
+                awaitAppends();
                 cluster.returnTier();
             }
             case NODE_ADDED -> {
                 cluster.addNode();
-                Thread.sleep(DEAL_MS);
+                cluster.awaitBalance();
             }
         }
     }
@@ -136,11 +139,11 @@ final class ClusterHarness implements AutoCloseable {
             }
             case NODE_PAUSED -> Signals.send("CONT", node.process().pid());
             case NODE_CUT -> NodeNetwork.mend(node.place());
-            case REDIS_KILLED -> cluster.replaceRedis();
+            case REDIS_KILLED -> cluster.redis.repair();
             case TIER_AWAY -> {}
             case NODE_ADDED -> cluster.removeNode(node, ledger);
         }
-        Thread.sleep(DEAL_MS);
+        cluster.awaitBalance();
     }
 
     /** Errors in the logs of the nodes. */

@@ -22,8 +22,8 @@ class ClusterIT {
     private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
     private static final String ONLY = System.getProperty("tidemark.fault", "");
 
-    /** Rounds on one cluster; then the next begins. */
-    private static final int CLUSTER_ROUNDS = 15;
+    /** Rounds on one cluster; then the next begins, with the other kind of Redis. */
+    private static final int CLUSTER_ROUNDS = 16;
 
     /** Far above what a cluster needs: the machine may be busy with other work. */
     private static final long SILENCE_MS_MAX = 10_000;
@@ -59,8 +59,11 @@ class ClusterIT {
         Deque<ClusterFault> faults = new ArrayDeque<>(ROUNDS > 0 ? drawn(namespaces) : SHORT_RUN);
         for (int cluster = 0; !faults.isEmpty() && rounds.isClean(); cluster++) {
             NodeNetwork network = namespaces ? NodeNetwork.ofNamespaces() : NodeNetwork.ofLoopback();
+            ClusterRedis redis = cluster % 2 == 0
+                    ? new ClusterRedis.WithSentinel(network.host())
+                    : new ClusterRedis.OfSix(network.host());
             try (ClusterHarness harness =
-                    new ClusterHarness(dir.resolve("cluster-" + cluster), network, SEED + cluster)) {
+                    new ClusterHarness(dir.resolve("cluster-" + cluster), network, redis, SEED + cluster)) {
                 harness.start();
                 for (int i = 0; i < CLUSTER_ROUNDS && !faults.isEmpty() && rounds.isClean(); i++) {
                     ClusterRounds.Round round = harness.round(faults.remove());

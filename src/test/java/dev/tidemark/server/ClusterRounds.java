@@ -6,10 +6,10 @@ import java.util.Locale;
 
 /** The rounds of {@link ClusterHarness} as a table: a line for each round as soon as it is over, and a summary for each kind of fault. */
 final class ClusterRounds {
-    private static final String ROUND_HEAD = "%5s  %-28s %9s %12s %7s %5s %9s %10s%n";
-    private static final String ROUND = "%5d  %-28s %6d ms %9d ms %7d %5d %9d %10d%s%n";
-    private static final String SUMMARY_HEAD = "%-28s %6s %8s %8s %5s %9s %10s %9s %9s %9s %6s%n";
-    private static final String SUMMARY = "%-28s %6d %8d %8d %5d %9d %10d %6d ms %6d ms %6d ms %6d%n";
+    private static final String ROUND_HEAD = "%5s  %-28s %9s %12s %7s %5s %9s %10s %9s%n";
+    private static final String ROUND = "%5d  %-28s %6d ms %9d ms %7d %5d %9d %10d %9d%s%n";
+    private static final String SUMMARY_HEAD = "%-28s %6s %8s %8s %5s %9s %10s %9s %9s %9s %9s %6s %12s%n";
+    private static final String SUMMARY = "%-28s %6d %8d %8d %5d %9d %10d %9d %6d ms %6d ms %6d ms %6d %9d ms%n";
 
     private final List<Round> rounds = new ArrayList<>();
     private final List<String> details = new ArrayList<>();
@@ -43,7 +43,8 @@ final class ClusterRounds {
                 "events",
                 "lost",
                 "repeated",
-                "reordered");
+                "reordered",
+                "W/S back");
     }
 
     void add(Round round) {
@@ -60,6 +61,7 @@ final class ClusterRounds {
                 ledger.lost(),
                 ledger.repeated(),
                 ledger.disordered(),
+                ledger.watermarksBack(),
                 round.remark());
         ledger.details().forEach(detail -> details.add("round " + rounds.size() + ": " + detail));
     }
@@ -102,10 +104,12 @@ final class ClusterRounds {
                 "lost",
                 "repeated",
                 "reordered",
+                "W/S back",
                 "median",
                 "greatest",
                 "limit",
-                "above"));
+                "above",
+                "after repair"));
         for (ClusterFault fault : ClusterFault.values()) {
             List<Round> of =
                     rounds.stream().filter(round -> round.fault == fault).toList();
@@ -131,9 +135,17 @@ final class ClusterRounds {
                 rounds.stream().mapToLong(round -> round.ledger.lost()).sum(),
                 rounds.stream().mapToLong(round -> round.ledger.repeated()).sum(),
                 rounds.stream().mapToLong(round -> round.ledger.disordered()).sum(),
+                rounds.stream()
+                        .mapToLong(round -> round.ledger.watermarksBack())
+                        .sum(),
                 count == 0 ? 0 : silencesMs.get(count / 2),
                 count == 0 ? 0 : silencesMs.get(count - 1),
                 fault.silenceMsMax,
-                rounds.stream().filter(Round::isSlow).count());
+                rounds.stream().filter(Round::isSlow).count(),
+                rounds.stream()
+                        .filter(round -> !round.stalled)
+                        .mapToLong(Round::repairMs)
+                        .max()
+                        .orElse(0));
     }
 }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 final class ClusterStream implements AutoCloseable {
     private static final String SETTINGS = "{\"live_max_events\":300,\"chunk_duration\":\"50ms\"}";
     /** Between two requests of a producer. */
-    private static final int PAUSE_MS = 200;
+    private static final int PAUSE_MS = 100;
     /** Silence after which a producer or a subscriber tries another node. */
     private static final int ANSWER_MS_MAX = 2_000;
 
@@ -21,12 +21,14 @@ final class ClusterStream implements AutoCloseable {
     private final int batchMax;
     private final ProducerWriter writer;
     private final ResumingFollower follower;
+    private final ClusterMarks marks;
     private List<Seen> before = List.of();
 
     /** @param rate events per second */
     ClusterStream(String name, int number, LocalCluster cluster, long seed, int rate) {
         this.name = name;
         this.cluster = cluster;
+        marks = new ClusterMarks(name, cluster.tier());
         Api.Answer created = cluster.api().put(name, SETTINGS);
         if (created.status() != 201) {
             throw new AssertionError(name + ": " + created.status() + " " + created.text());
@@ -34,8 +36,8 @@ final class ClusterStream implements AutoCloseable {
         Supplier<Api> nodes = cluster.inTurn(number);
         ProducerClient client =
                 new ProducerClient("producer-" + number, name, () -> address(nodes.get()), ANSWER_MS_MAX);
-        // A request has between 1 and so many events.
-        batchMax = Math.max(1, 2 * rate * PAUSE_MS / 1_000 - 1);
+        // A request has between 1 and so many events. A tenth more makes up for the time that answers take.
+        batchMax = Math.max(1, 22 * rate * PAUSE_MS / 10_000);
         writer = new ProducerWriter(number, seed, batchMax, PAUSE_MS, client);
         follower = new ResumingFollower(name, cluster::api, "&heartbeat=1&batch=true", ANSWER_MS_MAX);
     }
@@ -56,6 +58,11 @@ final class ClusterStream implements AutoCloseable {
     /** Number of acknowledged events from which on a request is among them that is sent after this call. */
     long ackedNext() {
         return writer.acked() + batchMax + 1;
+    }
+
+    /** Checks that W and S haven't gone back, without asking the node that the fault hits. */
+    void checkMarks(NodeProcess hit, Ledger ledger) {
+        marks.check(cluster.apiBeside(hit), ledger);
     }
 
     /** Compares everything; nobody writes meanwhile. */

@@ -1,14 +1,14 @@
 package dev.tidemark.server;
 
-import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.ShardMap;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 
-/** The processes of a cluster on this machine: nodes, a Redis with a replica, and a Sentinel. A directory is the tier. */
+/** The processes of a cluster on this machine: nodes and their Redis. A directory is the tier. */
 final class LocalCluster implements AutoCloseable {
     static final int SHARDS = 6;
     private static final int NODES = 3;
@@ -27,21 +27,16 @@ final class LocalCluster implements AutoCloseable {
     private final Path tierAway;
     private final List<NodeProcess> nodes = new CopyOnWriteArrayList<>();
     private final Supplier<Api> anyNode = inTurn(0);
-    private final RedisProcess sentinel;
-
-    private RedisProcess primary;
-    private RedisProcess replica;
+    final ClusterRedis redis;
     private int nodesMade;
 
-    /** Starts everything but the nodes. */
-    LocalCluster(Path dir, NodeNetwork network) throws IOException {
+    /** Starts nothing yet. Closes the network and Redis at its end. */
+    LocalCluster(Path dir, NodeNetwork network, ClusterRedis redis) throws IOException {
         this.dir = dir;
         this.network = network;
         tier = Files.createDirectories(dir.resolve("tier"));
         tierAway = dir.resolve("tier-away");
-        primary = launchRedis();
-        replica = replicaOf(primary);
-        sentinel = RedisProcess.startSentinel(primary, network.host());
+        this.redis = redis;
     }
 
     /** Starts three nodes and waits until they are ready. */
@@ -50,6 +45,7 @@ final class LocalCluster implements AutoCloseable {
             nodes.add(launchNode());
         }
         nodes.forEach(NodeProcess::awaitReady);
+        awaitBalance();
     }
 
     private NodeProcess launchNode() {
@@ -59,7 +55,9 @@ final class LocalCluster implements AutoCloseable {
                 "TIDEMARK_CLUSTER_SHARDS",
                 Integer.toString(SHARDS),
                 "TIDEMARK_REDIS_URL",
-                "redis+sentinel://" + network.host() + ":" + sentinel.port() + "/main",
+                redis.url(),
+                "TIDEMARK_CLUSTER_SECRET",
+                "the-secret-of-the-nodes-of-the-harness",
                 "TIDEMARK_REDIS_REPLICAS",
                 "1",
                 "TIDEMARK_TIER_URL",
@@ -68,36 +66,47 @@ final class LocalCluster implements AutoCloseable {
                 "2s",
                 "TIDEMARK_FOLD_MAX_LAG",
                 "1s");
-        return new NodeProcess(dir.resolve("node-" + nodesMade++), network.add(), freePorts(), environment);
+        return new NodeProcess(dir.resolve("node-" + nodesMade++), network.add(), freePort(), environment);
     }
 
-    /** The first of free ports in a row, one for each shard. They are below those that the system gives to connections. */
-    private static int freePorts() {
-        int first = 20_000 + (int) (System.nanoTime() / 1_000 % 10_000);
-        for (int port = first; port < first + SHARDS; port++) {
-            try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                free.setReuseAddress(true);
-            } catch (IOException taken) {
-                return freePorts();
-            }
+    /** A free port below those that the system gives to connections. */
+    private static int freePort() {
+        int port = 20_000 + (int) (System.nanoTime() / 1_000 % 10_000);
+        try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return free.getLocalPort();
+        } catch (IOException taken) {
+            return freePort();
         }
-        return first;
     }
 
-    private RedisProcess launchRedis(String... more) {
-        List<String> flags = new ArrayList<>(List.of("--protected-mode", "no", "--bind"));
-        flags.addAll(List.of(RedisProcess.binds(network.host()).split(" ")));
-        flags.addAll(List.of(more));
-        return RedisProcess.start(flags.toArray(new String[0]));
-    }
-
-    private RedisProcess replicaOf(RedisProcess redis) {
-        return launchRedis("--replicaof", network.host(), Integer.toString(redis.port()));
+    /** Waits until each node has its share of the shards. */
+    void awaitBalance() {
+        Awaitility.await("the shards are spread evenly")
+                .atMost(Duration.ofSeconds(90))
+                .pollInSameThread()
+                .until(() -> {
+                    IntSummaryStatistics shares =
+                            nodes.stream().mapToInt(NodeProcess::shards).summaryStatistics();
+                    return shares.getSum() == SHARDS && shares.getMax() - shares.getMin() <= 1;
+                });
     }
 
     /** Any node. */
     Api api() {
         return anyNode.get();
+    }
+
+    /** A node other than the given one, which may be dead or silent. */
+    Api apiBeside(NodeProcess hit) {
+        return nodes.stream()
+                .filter(node -> !node.equals(hit))
+                .findFirst()
+                .orElseThrow()
+                .api();
+    }
+
+    Path tier() {
+        return tier;
     }
 
     /** The nodes in turn, as a client asks them that goes on with the next one when a node doesn't answer. */
@@ -110,9 +119,11 @@ final class LocalCluster implements AutoCloseable {
     /** The node that serves a stream. */
     NodeProcess owner(String stream) {
         Api.Answer answer = api().get(Api.stream(stream) + "/tail?n=1");
-        URI owner = URI.create(
-                answer.response().headers().firstValue("Tidemark-Owner").orElseThrow());
-        return nodes.stream().filter(node -> node.isAt(owner)).findFirst().orElseThrow();
+        String owner = answer.response().headers().firstValue("Tidemark-Owner").orElseThrow();
+        return nodes.stream()
+                .filter(node -> node.api().url().equals(owner))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Adds a node. It is ready, and may have no shards yet. */
@@ -137,22 +148,9 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Kills the Redis that the nodes write to, when Sentinel knows a replica for its place. */
-    void killRedis() {
-        String port = Integer.toString(replica.port());
-        Awaitility.await("Sentinel knows the replica")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> replica.ask("INFO", "replication").toString().contains("master_link_status:up")
-                        && sentinel.ask("SENTINEL", "REPLICAS", "main")
-                                .toString()
-                                .contains(port));
-        primary.close();
-    }
-
-    /** Gives the Redis that was promoted a replica. */
-    void replaceRedis() {
-        primary = replica;
-        replica = replicaOf(primary);
+    /** Kills the Redis that has a stream. */
+    void killRedis(String stream) {
+        redis.killPrimary("{tidemark." + ShardMap.shardOf(new StreamName(stream), SHARDS) + "}");
     }
 
     /** Puts a file in the place of the tier's directory. */
@@ -173,9 +171,7 @@ final class LocalCluster implements AutoCloseable {
     @Override
     public void close() {
         nodes.forEach(NodeProcess::close);
-        sentinel.close();
-        replica.close();
-        primary.close();
+        redis.close();
         network.close();
     }
 }

@@ -2,18 +2,21 @@ package dev.tidemark.server;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A node of {@link LocalCluster}. Its process is another one after each start. */
 final class NodeProcess implements AutoCloseable {
+    private static final Pattern SERVED = Pattern.compile("serves (\\d+) of");
+
     private final Path data;
     private final NodeNetwork.Place place;
-    private final int firstPort;
+
     private final Map<String, String> environment;
 
     private volatile ServerProcess process;
@@ -23,16 +26,16 @@ final class NodeProcess implements AutoCloseable {
      * Starts it and doesn't wait.
      *
      * @param place where it runs
-     * @param firstPort port of the server of shard 0
+     * @param nodePort port for the other nodes
      * @param cluster settings that all nodes share
      */
-    NodeProcess(Path data, NodeNetwork.Place place, int firstPort, Map<String, String> cluster) {
+    NodeProcess(Path data, NodeNetwork.Place place, int nodePort, Map<String, String> cluster) {
         this.data = data;
         this.place = place;
-        this.firstPort = firstPort;
+
         environment = new HashMap<>(cluster);
         environment.put("TIDEMARK_CLUSTER_NODE", String.valueOf(data.getFileName()));
-        environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + firstPort);
+        environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + nodePort);
         environment.put("TIDEMARK_HTTP_HOST", place.host());
         environment.put("TIDEMARK_INSECURE", "true");
         // Nodes start anew all the time here. With all compilers, they would need minutes to settle on a small machine.
@@ -73,10 +76,10 @@ final class NodeProcess implements AutoCloseable {
         return place;
     }
 
-    /** @param server URL of a shard's server */
-    boolean isAt(URI server) {
-        int shard = server.getPort() - firstPort;
-        return server.getHost().equals(place.host()) && shard >= 0 && shard < LocalCluster.SHARDS;
+    /** Number of shards that it serves. */
+    int shards() {
+        Matcher served = SERVED.matcher(api.get("/health/ready").text());
+        return served.find() ? Integer.parseInt(served.group(1)) : 0;
     }
 
     /** Looks into the log of a process that has ended or soon will. */

@@ -1,6 +1,7 @@
 package dev.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,14 +10,24 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.http.HttpRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,7 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
  * the new one but by Redis and the tier.
  */
 class ShardIT {
+    private static final String OWNER_KEY = "{tidemark.0}:owner";
+
     private final List<LocalShards> hosts = new ArrayList<>();
+    private final Vertx vertx = Vertx.vertx();
     private RedisProcess redis;
 
     @TempDir
@@ -40,7 +54,11 @@ class ShardIT {
 
     @AfterEach
     void closeAll() {
-        hosts.forEach(host -> await(host.close()));
+        for (LocalShards host : hosts) {
+            host.served().keySet().forEach(shard -> await(host.stop(shard, false)));
+            await(host.close());
+        }
+        await(vertx.close());
         redis.close();
     }
 
@@ -50,26 +68,49 @@ class ShardIT {
 
     /** One node, which hosts shard 0 once that is started. */
     private final class Host {
-        final int port;
         final LocalShards shards;
-        final Api api;
+        Api api;
 
         Host(String name) throws IOException {
-            port = RedisProcess.freePort();
             Configuration configuration = ConfigurationLoader.load(
                     null,
                     Map.of(),
                     Map.of(
-                            ConfigurationKey.CLUSTER_NAME, "test",
-                            ConfigurationKey.CLUSTER_LISTEN, "127.0.0.1:" + port,
-                            ConfigurationKey.DATA, data.resolve(name).toString(),
-                            ConfigurationKey.REDIS_URL, redis.address().toString(),
+                            ConfigurationKey.CLUSTER_NAME,
+                            "test",
+                            ConfigurationKey.CLUSTER_SECRET,
+                            "a-secret-that-only-this-test-knows",
+                            ConfigurationKey.FOLD_MAX_LAG,
+                            "1s",
+                            ConfigurationKey.DATA,
+                            data.resolve(name).toString(),
+                            ConfigurationKey.REDIS_URL,
+                            redis.address().toString(),
                             ConfigurationKey.TIER_URL,
-                                    data.resolve("tier").toUri().toString()),
+                            data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
-            shards = new LocalShards(configuration, Clock.system());
+            shards = new LocalShards(vertx, configuration, Clock.system());
             hosts.add(shards);
-            api = new Api("http://127.0.0.1:" + port);
+        }
+
+        void start(long epoch) {
+            await(shards.start(0, epoch));
+            await(shards.server(0).listen());
+            api = new Api(shards.server(0).url());
+        }
+
+        Api.Answer archive(String stream, String body) {
+            return api.send(api.request(Api.stream(stream) + "/events?ack=archived")
+                    .header("Content-Type", "application/json")
+                    .POST(HttpRequest.BodyPublishers.ofString(body)));
+        }
+
+        /** The payloads of a stream. A loss of Redis leaves a gap behind them. */
+        List<String> payloads(String stream) {
+            return api.lines(Api.stream(stream) + "/events").stream()
+                    .filter(line -> line.containsKey("data"))
+                    .map(line -> String.valueOf(line.getValue("data")))
+                    .toList();
         }
 
         Api.Answer produce(int seq, String body) {
@@ -82,10 +123,17 @@ class ShardIT {
         }
     }
 
+    /** Starts the shard on a new node. */
+    private Host owner(long epoch) throws IOException {
+        Host host = new Host("node-" + epoch);
+        host.start(epoch);
+        return host;
+    }
+
     @Test
     void theNextOwnerHasEverythingAndTheOldOneWritesNothingMore() throws IOException {
         Host old = new Host("old");
-        await(old.shards.start(0, 1));
+        old.start(1);
         assertEquals(201, old.api.put("orders", "{\"archive_max_age\":\"30d\"}").status());
         assertEquals(201, old.api.put("gone", "{}").status());
         assertEquals(201, old.produce(0, "1").status());
@@ -93,7 +141,7 @@ class ShardIT {
         assertTrue(old.api.delete("gone").status() < 300);
 
         Host next = new Host("next");
-        await(next.shards.start(0, 2));
+        next.start(2);
         assertEquals(List.of("1", "2"), next.api.payloads(Api.stream("orders") + "/events"));
         assertTrue(next.produce(1, "2").json().getBoolean("duplicate"));
         assertEquals(201, next.produce(2, "3").status());
@@ -118,5 +166,247 @@ class ShardIT {
         assertEquals(201, next.produce(3, "4").status());
         await(next.shards.stop(0, true));
         await(old.shards.stop(0, false));
+    }
+
+    @Test
+    void anArchivedEventOutlivesItsNodeAndRedis() throws IOException {
+        Host old = owner(1);
+        assertEquals("archived", old.archive("orders", "1").json().getString("ack"));
+        assertEquals("archived", old.archive("orders", "2").json().getString("ack"));
+        await(old.shards.stop(0, false));
+        var unused = redis.ask("FLUSHALL");
+
+        assertEquals(List.of("1", "2"), owner(2).payloads("orders"));
+        assertEquals(List.of("1", "2"), owner(3).payloads("orders"), "unknown to Redis isn't deleted");
+    }
+
+    @Test
+    void aFlushBringsEverythingIntoTheTier() throws IOException {
+        Host host = owner(1);
+        String last = host.produce(0, "1").json().getString("last");
+        await(host.shards.server(0).flush());
+        assertEquals(last, host.api.watermark("orders"));
+    }
+
+    @Test
+    void anArchivedAppendWaitsForATierThatIsAway() throws IOException {
+        Host host = owner(1);
+        Files.move(data.resolve("tier"), data.resolve("away"));
+        CompletableFuture<Api.Answer> answer = CompletableFuture.supplyAsync(() -> host.archive("orders", "1"));
+        assertThrows(TimeoutException.class, () -> answer.get(1, TimeUnit.SECONDS));
+        Files.move(data.resolve("away"), data.resolve("tier"));
+        assertEquals("archived", answer.join().json().getString("ack"));
+    }
+
+    @Test
+    void theWatermarkNeverGoesBackAcrossTakeOvers() throws IOException {
+        Host old = owner(1);
+        assertEquals(201, old.produce(0, "1").status());
+        String shown = old.api.fold("orders").json().getString("watermark");
+        Awaitility.await().until(() -> seamCopy().contains(shown));
+        assertEquals(201, old.produce(1, "2").status());
+        Awaitility.await().until(() -> old.api.seam("orders").getLong("archived_events") == 2);
+        assertEquals(shown, old.api.watermark("orders"), "the second event is only on this node's disk");
+        assertTrue(seamCopy().contains(shown));
+
+        Host next = owner(2);
+        assertEquals(shown, next.api.watermark("orders"));
+        String later = next.api.fold("orders").json().getString("watermark");
+        assertTrue(later.compareTo(shown) > 0);
+        Host third = owner(3);
+        assertEquals(later, third.api.watermark("orders"));
+
+        // The check of the cluster's harness agrees, and can fail.
+        Ledger ledger = new Ledger();
+        ClusterMarks marks = new ClusterMarks("orders", data.resolve("tier"));
+        marks.check(third.api, ledger);
+        ledger.assertClean();
+        Files.move(data.resolve("tier/shard-0"), data.resolve("away"));
+        marks.check(third.api, ledger);
+        assertEquals(2, ledger.watermarksBack());
+    }
+
+    private String seamCopy() {
+        return redis.ask("GET", "{tidemark.0}:{orders}:archived").toString();
+    }
+
+    @Test
+    void changesThatTheTierHasNotSeenAreKeptAndTheNextOwnerRemovesDeletedCopies() throws IOException {
+        Host old = owner(1);
+        for (String stream : List.of("changed", "gone", "again")) {
+            assertEquals(201, old.archive(stream, "1").status());
+        }
+        String gone = old.api.seam("gone").getString("generation");
+        String replaced = old.api.seam("again").getString("generation");
+        Files.move(data.resolve("tier"), data.resolve("away"));
+        assertEquals(
+                200, old.api.put("changed", "{\"archive_max_age\":\"30d\"}").status());
+        assertTrue(old.api.delete("gone").status() < 300);
+        assertTrue(old.api.delete("again").status() < 300);
+        assertEquals(201, old.api.append("again", List.of("2")).status());
+        await(old.shards.stop(0, false));
+        Files.move(data.resolve("away"), data.resolve("tier"));
+
+        Host next = owner(2);
+        assertTrue(next.api.get(Api.stream("changed")).text().contains("\"archive_max_age\":\"30d\""));
+        assertEquals(404, next.api.get(Api.stream("gone")).status());
+        assertEquals(List.of("2"), next.payloads("again"));
+        Awaitility.await().until(() -> !redis.ask("KEYS", "*").toString().contains(":deleted"));
+        String objects =
+                new DirectoryStore(data.resolve("tier")).list("", "", 100).toString();
+        assertFalse(objects.contains(gone) || objects.contains(replaced), objects);
+
+        Host third = owner(3);
+        assertEquals(
+                503, next.api.put("changed", "{\"archive_max_age\":\"20d\"}").status());
+        assertEquals(503, next.api.delete("changed").status());
+        assertEquals(List.of("1"), third.payloads("changed"));
+        assertEquals(List.of("2"), third.payloads("again"));
+    }
+
+    @Test
+    void changesOfStreamsWaitForTheReplica() throws IOException, InterruptedException {
+        var unused = redis.ask("CONFIG", "SET", "repl-diskless-sync-delay", "0");
+        try (RedisProcess replica = RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
+            Awaitility.await()
+                    .until(() -> !redis.ask("INCR", "probe").isEmpty()
+                            && redis.ask("INFO", "replication")
+                                    .toString()
+                                    .matches("(?s).*state=online,offset=[1-9].*"));
+            Host host = owner(1);
+            assertEquals(201, host.produce(0, "1").status());
+            Signals.send("STOP", replica.pid());
+            CompletableFuture<Api.Answer> answer = CompletableFuture.supplyAsync(() -> host.api.delete("orders"));
+            try {
+                assertThrows(TimeoutException.class, () -> answer.get(700, TimeUnit.MILLISECONDS));
+            } finally {
+                Signals.send("CONT", replica.pid());
+            }
+            assertTrue(answer.join().status() < 300);
+        }
+    }
+
+    @Test
+    void aRehearsalLeavesNothingInRedis() throws IOException {
+        await(new Host("new").shards.rehearse("new"));
+        String keys = redis.ask("KEYS", "*").toString();
+        assertFalse(keys.contains("rehearsal"), keys);
+    }
+
+    @Test
+    void sortedEventsAreInTheTierBeforeTheirWindowEnds() throws IOException {
+        Host old = owner(1);
+        assertEquals(
+                201, old.api.put("orders", "{\"acceptance_window\":\"10s\"}").status());
+        assertEquals(201, old.produce(0, "1").status());
+        assertEquals(200, old.api.put("orders", "{\"acceptance_window\":null}").status());
+        Host next = owner(2);
+        assertEquals(next.api.seam("orders").getString("tail"), next.api.watermark("orders"));
+        assertEquals(List.of("1"), next.payloads("orders"));
+    }
+
+    @Test
+    void aPreparedStartCopiesOnlyTheStreamsThatHaveChangedSince() throws IOException {
+        Host old = owner(1);
+        assertEquals(
+                201,
+                old.api
+                        .put("tuned", "{\"archive_max_age\":\"30d\",\"stripes\":2}")
+                        .status());
+        assertEquals(201, old.api.put("grown", "{\"live_max_age\":\"1s\"}").status());
+        for (String stream : List.of("same", "tuned", "grown", "changed", "gone", "again")) {
+            assertEquals(201, old.archive(stream, "1").status());
+        }
+        Host next = new Host("next");
+        await(next.shards.prepare(0, 2));
+        FileTime mark = FileTime.fromMillis(0);
+        for (String stream : List.of("same", "tuned", "grown")) {
+            Files.setLastModifiedTime(preparedRecord(stream), mark);
+        }
+
+        assertEquals(201, old.archive("grown", "2").status());
+        assertEquals(201, old.archive("grown", "3").status());
+        Awaitility.await().until(() -> old.api.seam("grown").getLong("live_events") <= 1);
+        assertEquals(201, old.api.append("same", List.of("2")).status());
+        assertEquals(
+                200, old.api.put("changed", "{\"archive_max_age\":\"20d\"}").status());
+        assertTrue(old.api.delete("gone").status() < 300);
+        assertTrue(old.api.delete("again").status() < 300);
+        assertEquals(201, old.archive("again", "2").status());
+        assertEquals(201, old.api.append("new", List.of("1")).status());
+        await(old.shards.stop(0, true));
+        next.start(2);
+
+        assertEquals(mark, Files.getLastModifiedTime(preparedRecord("same")));
+        assertEquals(mark, Files.getLastModifiedTime(preparedRecord("tuned")));
+        assertTrue(Files.getLastModifiedTime(preparedRecord("grown")).compareTo(mark) > 0);
+        assertEquals(List.of("1", "2"), next.payloads("same"));
+        assertEquals(List.of("1", "2", "3"), next.payloads("grown"));
+        assertEquals(List.of("1"), next.payloads("changed"));
+        assertTrue(next.api.get(Api.stream("changed")).text().contains("\"archive_max_age\":\"20d\""));
+        assertEquals(404, next.api.get(Api.stream("gone")).status());
+        assertEquals(List.of("2"), next.payloads("again"));
+        assertEquals(List.of("1"), next.payloads("new"));
+    }
+
+    private Path preparedRecord(String stream) throws IOException {
+        try (Stream<Path> files =
+                Files.walk(data.resolve("next/shard-0/2/archive").resolve(stream))) {
+            return files.filter(file -> file.endsWith("stream.json")).findAny().orElseThrow();
+        }
+    }
+
+    @Test
+    void aLeftoverDirectoryOfTheSameEpochDoesNoHarm() throws IOException {
+        Host earlier = owner(2);
+        assertEquals(201, earlier.archive("orders", "1").status());
+        await(earlier.shards.stop(0, false));
+        Files.writeString(data.resolve("node-2/shard-0/2/id"), "torn");
+        var unused = redis.ask("DEL", OWNER_KEY);
+        Host between = owner(1);
+        assertTrue(between.api.delete("orders").status() < 300);
+        assertEquals(201, between.archive("orders", "2").status());
+
+        assertEquals(List.of("2"), owner(2).payloads("orders"));
+    }
+
+    @Test
+    void anOwnerWhoseClaimWasUndoneGivesUpForGood() throws IOException {
+        Host undone = owner(2);
+        assertEquals(201, undone.produce(0, "1").status());
+        assertFalse(undone.shards.isFenced(0));
+        var unused = redis.ask("SET", OWNER_KEY, "shard 0123456789abcdef/1/7 elsewhere");
+        unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        Awaitility.await().until(() -> undone.shards.isFenced(0));
+        assertTrue(redis.ask("GET", OWNER_KEY).toString().contains("elsewhere"));
+        unused = redis.ask("DEL", OWNER_KEY);
+        assertEquals(503, undone.produce(1, "2").status());
+
+        await(undone.shards.stop(0, false));
+        undone.start(3);
+        assertEquals(List.of("1"), undone.payloads("orders"));
+    }
+
+    @Test
+    void aClaimThatRedisLostIsMadeAgainUnderTheSameEpoch() throws IOException {
+        Host host = owner(1);
+        var unused = redis.ask("DEL", OWNER_KEY);
+        Awaitility.await().until(() -> redis.ask("KEYS", "*").toString().contains(OWNER_KEY));
+        assertEquals(201, host.produce(0, "1").status());
+        assertEquals(List.of("1"), owner(2).payloads("orders"));
+    }
+
+    @Test
+    void anOwnerThatLostOnlyTheTierIsFencedAndTheNextEpochUploads() throws IOException {
+        Host host = owner(1);
+        TierOwner undone = new TierOwner(new DirectoryStore(data.resolve("tier/shard-0")), "undone", 2, data);
+        undone.succeed(undone.newest());
+        assertEquals(201, host.produce(0, "1").status());
+        Awaitility.await().until(() -> host.shards.isFenced(0));
+
+        await(host.shards.stop(0, false));
+        host.start(2);
+        assertEquals("archived", host.archive("orders", "2").json().getString("ack"));
+        assertEquals(List.of("1", "2"), host.payloads("orders"));
     }
 }

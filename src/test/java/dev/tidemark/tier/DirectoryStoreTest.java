@@ -3,7 +3,9 @@ package dev.tidemark.tier;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,5 +40,11 @@ class DirectoryStoreTest extends ObjectStoreContract {
             })
     void otherAddressesAreRefused(String wrong) {
         assertThrows(IllegalArgumentException.class, () -> StoreUrl.parse(wrong));
+    }
+
+    @Test
+    void aDirectoryThatCannotBeReadIsNotEmpty() throws IOException {
+        ObjectStore away = new DirectoryStore(Files.createFile(dir.resolve("away")));
+        assertThrows(IOException.class, () -> away.list("s/", "", 1));
     }
 }

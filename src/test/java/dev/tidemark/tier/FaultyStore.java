@@ -11,6 +11,12 @@ final class FaultyStore implements ObjectStore {
     private final Random random;
     /** Share of the calls that fail, in percent. */
     int failing;
+    /** Number of the one call that fails in any case, from 1. */
+    int failingCall;
+
+    /** Runs while a put is on its way. */
+    Runnable duringPut = () -> {};
+
     /** Number of calls. */
     int calls;
 
@@ -21,7 +27,7 @@ final class FaultyStore implements ObjectStore {
 
     private void mayFail(String when) throws IOException {
         calls++;
-        if (random.nextInt(100) < failing) {
+        if (random.nextInt(100) < failing || calls == failingCall) {
             throw new IOException("the store is away " + when);
         }
     }
@@ -29,6 +35,7 @@ final class FaultyStore implements ObjectStore {
     @Override
     public void put(String name, Path content) throws IOException {
         mayFail("before a put");
+        duringPut.run();
         store.put(name, content);
         mayFail("after a put");
     }

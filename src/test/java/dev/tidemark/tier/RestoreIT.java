@@ -213,4 +213,19 @@ class RestoreIT {
         assertThrows(IOException.class, () -> backup.streams(Set.of()));
         backup.streams(Set.of(archive.id()));
     }
+
+    @Test
+    void aStoreThatFailsOnceIsNotTakenForDamage() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        ArchiveContract.fold(archive, Sample.run(0, 1, 100));
+        assertTrue(backUp(archive) > 0);
+        FaultyStore good = new FaultyStore(store(), new Random(1));
+        new Restore(good, restored::add).run(dir.resolve("good"));
+        for (int call = 1; call <= good.calls; call++) {
+            FaultyStore store = new FaultyStore(store(), new Random(1));
+            store.failingCall = call;
+            Path root = dir.resolve("failed-" + call);
+            assertThrows(IOException.class, () -> new Restore(store, restored::add).run(root), "call " + call);
+        }
+    }
 }

@@ -25,6 +25,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Archives are copied to a tier that fails now and then, and read from there by a server that has only the newest events. */
 @Tag("failure-17")
@@ -65,7 +68,14 @@ class TierIT {
     }
 
     private Tier tier(ObjectStore store, String server) {
-        return new Tier(store, server, dir, new Tier.Pace(LAG_MS, 60, true), () -> sources, moved::add, clock);
+        return new Tier(
+                store,
+                new TierOwner(store, server, 0, dir),
+                dir,
+                new Tier.Pace(LAG_MS, 60, true),
+                () -> sources,
+                moved::add,
+                clock);
     }
 
     private void serve(StreamArchive archive) {
@@ -219,7 +229,7 @@ class TierIT {
         FaultyStore store = store();
         Tier tier = tier(store, "one");
         for (int i = 0; i < 30; i++) {
-            ArchiveContract.fold(archive, Sample.run(i * 1_000, i * 10 + 1, 10));
+            ArchiveContract.fold(archive, Sample.run(i * 1_000L, i * 10L + 1, 10));
             beat(tier);
         }
         int calls = store.calls;
@@ -391,5 +401,136 @@ class TierIT {
         assertEquals(
                 300,
                 ArchiveContract.readAll(files.open(dir.resolve("all"))).events().count());
+    }
+
+    @Test
+    void anOldOwnerChangesNothingAndItsSafeMarkStands() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        Tier old = tier(store(), "one");
+        fold(archive, 0, 3);
+        old.upload.finish();
+        Position safe = old.safe(archive.id());
+        tier(store(), "two").upload.finish();
+        List<String> before = objects();
+
+        fold(archive, 1_000, 3);
+        old.upload.finish();
+        assertEquals(safe, old.safe(archive.id()));
+        sources.clear();
+        old.upload.finish();
+        assertEquals(before, objects());
+    }
+
+    @Test
+    void aShardsServerThatWasPausedInItsStartTakesNothingFromItsSuccessor() throws IOException {
+        TierOwner paused = new TierOwner(store(), "z", 9, dir);
+        String seen = paused.newest();
+        TierOwner next = new TierOwner(store(), "a", 10, dir);
+        next.succeed(next.newest());
+        paused.succeed(seen);
+        assertThrows(IOException.class, () -> paused.begin(paused.newest()));
+        next.check();
+
+        Files.move(dir.resolve("tier"), dir.resolve("unmounted"));
+        assertThrows(IOException.class, next::check);
+    }
+
+    @Test
+    void aSegmentThatArrivesAfterATakeOverDoesNoHarm() throws IOException {
+        losing = false;
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        FaultyStore slow = store();
+        Tier old = tier(slow, "one");
+        fold(archive, 0, 20);
+        old.upload.finish();
+        Position safe = old.safe(archive.id());
+        StreamArchive taken = newest("taken");
+        ArchiveContract.fold(taken, fold(archive, 1_000, 20));
+        Path data = Files.createDirectory(dir.resolve("next"));
+        Tier next = new Tier(
+                store(),
+                new TierOwner(store(), "two", 0, data),
+                data,
+                new Tier.Pace(LAG_MS, 60, true),
+                () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken)),
+                moved::add,
+                clock);
+        slow.duringPut = () -> next.upload.beat(false);
+        old.upload.finish();
+        assertEquals(safe, old.safe(archive.id()), "the successor hasn't seen that segment");
+
+        ArchiveContract.fold(taken, fold(archive, 2_000, 20));
+        next.upload.finish();
+        StreamArchive third = newest("third");
+        serve(third);
+        Tier last = tier(store(), "three");
+        beat(last);
+        assertSameReads(archive, last.over(third, third.id(), 1));
+    }
+
+    private TierOwner claim(long shardEpoch) throws IOException {
+        TierOwner owner = new TierOwner(store(), "server" + random.nextInt(1_000_000), shardEpoch, dir);
+        owner.succeed(owner.newest());
+        return owner;
+    }
+
+    private Tier uploaded(TierOwner owner, StreamArchive archive) {
+        serve(archive);
+        Tier tier = new Tier(store(), owner, dir, new Tier.Pace(LAG_MS, 60, true), () -> sources, moved::add, clock);
+        tier.upload.finish();
+        return tier;
+    }
+
+    /** Takes the last segment out of the tier, as if it were still on its way. Closing lets the segment arrive. */
+    private Closeable delaySegment() throws IOException {
+        String name = objects().stream()
+                .filter(one -> one.endsWith(".seg"))
+                .max(String::compareTo)
+                .orElseThrow();
+        Path segment = dir.resolve("tier").resolve(name);
+        Path delayed = Files.move(segment, dir.resolve("delayed"));
+        return () -> Files.move(delayed, segment);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLongerSegmentOfAnEarlierOwnerCountsOnlyInAShard(boolean ofShard) throws IOException {
+        losing = false;
+        StreamArchive longer = files.open(dir.resolve("longer"));
+        StreamArchive shorter = files.open(dir.resolve("shorter"));
+        ArchiveContract.fold(shorter, fold(longer, 0, 130));
+        List<Event> more = fold(longer, 1_000, 20);
+        fold(longer, 2_000, 20);
+        uploaded(claim(ofShard ? 1 : 0), longer);
+        Closeable late = delaySegment();
+        Tier second = uploaded(claim(ofShard ? 2 : 0), shorter);
+        ArchiveContract.fold(shorter, more);
+        second.upload.finish();
+        late.close();
+
+        StreamArchive third = newest("third");
+        assertSameReads(
+                ofShard ? longer : shorter,
+                uploaded(claim(ofShard ? 3 : 0), third).over(third, third.id(), 1));
+    }
+
+    @Test
+    void aSegmentThatArrivesAfterTheRestoreLeavesSAtW() throws IOException {
+        losing = false;
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        fold(archive, 0, 3);
+        Tier old = uploaded(claim(1), archive);
+        fold(archive, 1_000, 3);
+        old.upload.finish();
+        Closeable late = delaySegment();
+        TierOwner next = claim(2);
+        new Restore(store(), one -> {}).run(dir.resolve("next"), next.listForRestore(), record -> record, record -> 0);
+        late.close();
+
+        StreamArchive restored = files.open(dir.resolve("next"));
+        Position safe = uploaded(next, restored).safe(restored.id());
+        assertEquals(restored.watermark(), safe);
     }
 }

@@ -28,6 +28,8 @@ public final class ReservationFile {
     /** True if the text came from another data directory. */
     private boolean restored;
 
+    private boolean forced = true;
+
     ReservationFile(Path file) {
         this.file = file;
     }
@@ -120,11 +122,15 @@ public final class ReservationFile {
         }
     }
 
-    /** Takes the reservation over that another data directory had, unless the text is empty. */
+    /**
+     * Takes the reservation over that another data directory had, unless the text is empty. Nothing is forced from now on, because the next
+     * server gets the text in the same way.
+     */
     public synchronized void restore(String text) {
+        forced = false;
         try {
             if (!text.isEmpty()) {
-                Disk.replace(file, text, true);
+                Disk.replace(file, text, false);
                 restored = true;
             }
         } catch (IOException e) {
@@ -178,7 +184,7 @@ public final class ReservationFile {
             json.put("redis_run_id", reservation.redisRunId());
         }
         try {
-            Disk.replace(file, json.encode() + "\n", true);
+            Disk.replace(file, json.encode() + "\n", forced);
         } catch (IOException e) {
             throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
         }

@@ -39,6 +39,8 @@ public final class Body {
     private boolean cutShort;
     /** The bytes that have come so far. The first piece, which usually is the whole body, isn't copied. */
     private @Nullable Buffer collected;
+
+    private @Nullable Buffer kept;
     /** Bytes that {@link #onTimeNs} has taken into account, whether they were collected or not. */
     private long counted;
     /** Time up to which the body is on schedule. Each byte that comes moves this on, but never beyond the present. */
@@ -57,7 +59,7 @@ public final class Body {
     }
 
     /** True if a part of the body may still come. */
-    boolean isUnderWay() {
+    public boolean isUnderWay() {
         return announced && !cutShort && !request.isEnded();
     }
 
@@ -148,8 +150,14 @@ public final class Body {
         } else {
             Buffer all = collected == null ? Buffer.buffer() : collected;
             collected = null;
+            kept = exchange.detour == null ? null : all;
             exchange.guard(() -> then.accept(all, own));
         }
+    }
+
+    /** The whole body, for the exchange's detour; null if it wasn't collected. */
+    public @Nullable Buffer kept() {
+        return announced ? kept : Buffer.buffer();
     }
 
     /** Gives back the memory of the body. Called when the body isn't needed any more. */

@@ -35,10 +35,8 @@ public final class ClientConnection implements Connections.Peer {
     public final HttpConnection connection;
     public final Channel channel;
     public final Intake intake;
-    /** Unique name of the connection within this process: {@code address#number}. */
-    public final String identity;
-
-    final String address;
+    private String identity;
+    String address;
     /** Called when an answer has ended, or the rest of a body was read away. */
     final Handler<Void> answered = v -> goOnOrClose();
     /** The last {@code Host} that was checked on this connection and accepted. */
@@ -73,6 +71,17 @@ public final class ClientConnection implements Connections.Peer {
         sinceNs = clock.monotonicNs();
         intake = new Intake(channel, connections, this::inputEnded);
         output = new OutputWatch(channel, timeouts.pingMs(), timeouts.pongMs());
+    }
+
+    /** Name of the client's connection: {@code address#number}. */
+    public String identity() {
+        return identity;
+    }
+
+    /** Takes on the {@link #identity} of a client whose request another node forwards over this connection. */
+    public void standsFor(String client) {
+        identity = client;
+        address = client.substring(0, Math.max(0, client.lastIndexOf('#')));
     }
 
     // ---- requests
@@ -186,12 +195,20 @@ public final class ClientConnection implements Connections.Peer {
         }
     }
 
+    /** Takes the place of {@link #tick} in a tunnel. The owner's pings find a lost client only while no output waits. */
+    public void tickTunnel(long nowNs) {
+        intake.count();
+        if (output.isStuck(false, false, nowNs)) {
+            abort();
+        }
+    }
+
     /** Closes after the time to linger, which begins with the end of the answer. */
     private void tickLingering(long nowNs) {
         Exchange last = exchange;
         if (last != null && !last.answered()) {
             sinceNs = nowNs;
-            last.body.tick(nowNs, timeouts.bodyMs());
+            last.tick(nowNs, timeouts.bodyMs());
         } else if (isOver(sinceNs, timeouts.lingerMs(), nowNs)) {
             close();
         }
@@ -200,7 +217,7 @@ public final class ClientConnection implements Connections.Peer {
     private void tickOpen(long nowNs) {
         Exchange current = exchange;
         if (current != null && !current.done()) {
-            current.body.tick(nowNs, timeouts.bodyMs());
+            current.tick(nowNs, timeouts.bodyMs());
             return;
         }
         if (current != null || output.isFull()) {

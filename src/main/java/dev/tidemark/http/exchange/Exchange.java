@@ -10,6 +10,8 @@ import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.VertxLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelOption;
+import io.netty.handler.codec.http.websocketx.extensions.WebSocketServerExtensionHandler;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -22,6 +24,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.internal.buffer.BufferInternal;
+import io.vertx.core.net.NetSocket;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -55,12 +58,24 @@ public final class Exchange {
     @Nullable
     public Runnable onInputEnd;
 
+    /** Set in a cluster, where the stream may leave this node before the request is answered. */
+    public @Nullable Detour detour;
+
     private final HttpEdge edge;
     private final Thread eventLoop = Thread.currentThread();
     private final Context context = Vertx.currentContext();
 
     /** True if the answer is written in pieces. */
     private boolean begun;
+
+    /** Another way to an answer. */
+    public interface Detour {
+        /** True if the request is answered in another way than by this refusal. Asked once at most. */
+        boolean takes(ProblemJson refusal);
+
+        /** Called from time to time until the request is answered. */
+        void tick(long nowNs);
+    }
 
     public Exchange(HttpEdge edge, ClientConnection peer, HttpServerRequest request) {
         this.edge = edge;
@@ -72,6 +87,11 @@ public final class Exchange {
 
     public boolean isHead() {
         return request.method().equals(HttpMethod.HEAD);
+    }
+
+    /** True if the request changes nothing. */
+    public boolean onlyReads() {
+        return isHead() || request.method().equals(HttpMethod.GET);
     }
 
     /** The client, with the token that the request shows. */
@@ -134,6 +154,13 @@ public final class Exchange {
             throw Problem.badRequest("header " + name + " is given " + all.size() + " times; allowed is once");
         }
         return all.isEmpty() ? null : all.get(0);
+    }
+
+    void tick(long nowNs, long bodyMsMax) {
+        body.tick(nowNs, bodyMsMax);
+        if (detour != null && !answered()) {
+            detour.tick(nowNs);
+        }
     }
 
     long nowNs() {
@@ -262,13 +289,7 @@ public final class Exchange {
         if (length >= 0) {
             response.headers().set(HttpHeaders.CONTENT_LENGTH, Long.toString(length));
         }
-        if (length < 0 && !isHead()) {
-            if (request.version() == HttpVersion.HTTP_1_0) {
-                peer.closeSoon();
-            }
-            response.setChunked(true);
-        }
-        closeIfMust();
+        frame(length < 0 && !isHead());
         if (isHead()) {
             response.end();
             return false;
@@ -276,6 +297,17 @@ public final class Exchange {
         int waitingMax = edge.connections.memory.waitingBytesMax();
         response.setWriteQueueMaxSize(Math.min(edge.options.subscriberBufferBytes(), waitingMax));
         return true;
+    }
+
+    /** Decides how the client will find the end of the answer, and whether the connection stays. */
+    public void frame(boolean chunked) {
+        if (chunked) {
+            if (request.version() == HttpVersion.HTTP_1_0) {
+                peer.closeSoon();
+            }
+            response.setChunked(true);
+        }
+        closeIfMust();
     }
 
     /** Size that a piece of an answer may have now. */
@@ -340,6 +372,11 @@ public final class Exchange {
             peer.close();
             return;
         }
+        Detour other = detour;
+        detour = null;
+        if (answered() || (other != null && other.takes(problem))) {
+            return;
+        }
         problem.writeHeaders(response.headers());
         answer(problem.status(), PROBLEM, problem.body());
     }
@@ -354,6 +391,24 @@ public final class Exchange {
     public void upgraded() {
         edge.figures.answered(route, 101);
         edge.forget(peer);
+    }
+
+    /**
+     * Switches protocols, and gives the bare connection. Another node speaks WebSocket with the client.
+     *
+     * @param early gets the bytes that the client has sent ahead, which Vert.x would drop
+     */
+    public Future<NetSocket> toTunnel(Consumer<Buffer> early) {
+        if (peer.intake.inputEnded) {
+            return Future.failedFuture("the client has gone");
+        }
+        if (peer.channel.pipeline().get(WebSocketServerExtensionHandler.class) != null) {
+            peer.channel.pipeline().remove(WebSocketServerExtensionHandler.class);
+        }
+        peer.channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        edge.forget(peer);
+        early.accept(peer.channel.pipeline().get(RequestDecoder.class).takeRest());
+        return request.toNetSocket().onSuccess(bare -> peer.intake.goOn());
     }
 
     /** Closes the connection with the answer if it can't be used again. */

@@ -9,8 +9,6 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerResponse;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -126,16 +124,6 @@ public record ProblemJson(
                     other.getMessage() + " isn't spoken here; allowed are HTTP/1.1 and HTTP/1.0");
         }
         return of(HttpProblem.MALFORMED, "this isn't a request of HTTP/1.1");
-    }
-
-    /** Answers a request that has no {@link Exchange}. */
-    public void answer(HttpServerResponse response) {
-        if (!response.closed() && !response.headWritten()) {
-            writeHeaders(response.headers());
-            response.putHeader(HttpHeaders.CONTENT_TYPE, MEDIA_TYPE);
-            response.putHeader(HttpHeaders.CACHE_CONTROL, "no-store");
-            response.setStatusCode(status).end(body());
-        }
     }
 
     /** Writes the headers that go with the problem, but not the content type. */

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.Http1ServerConfig;
 import io.vertx.core.http.impl.http1.VertxHttpRequestDecoder;
 import java.util.List;
@@ -44,6 +45,13 @@ public final class RequestDecoder extends VertxHttpRequestDecoder {
         if (!out.isEmpty()) {
             inBody = !(out.get(out.size() - 1) instanceof LastHttpContent);
         }
+    }
+
+    /** Takes away the bytes that wait behind the request under way. */
+    Buffer takeRest() {
+        byte[] rest = new byte[actualReadableBytes()];
+        internalBuffer().readBytes(rest);
+        return Buffer.buffer(rest);
     }
 
     /** @throws UnsupportedOperationException naming another version than HTTP/1.0 and HTTP/1.1 */

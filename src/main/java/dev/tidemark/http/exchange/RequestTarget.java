@@ -23,6 +23,7 @@ public record RequestTarget(
     static final RequestTarget HOME = new RequestTarget("/", null, null);
     private static final String STREAMS = "/v1/streams/";
     private static final Pattern ABSOLUTE = Pattern.compile("(?i)https?://([^/?]*)/?(.*)");
+    private static final Pattern NOT_ASCII = Pattern.compile("\\P{ASCII}");
     private static final Pattern NOT_ENCODED = Pattern.compile("%(?![0-9a-fA-F]{2})|[^\\x00-\\xff]");
 
     /** @throws Problem bad request, if {@code uri} can't be the target of a request to a server */
@@ -65,6 +66,17 @@ public record RequestTarget(
         return path.startsWith(STREAMS)
                 && path.endsWith(below)
                 && path.indexOf('/', STREAMS.length()) == path.length() - below.length();
+    }
+
+    /** Path and query for a request to another server. Bytes beyond ASCII are percent-encoded, because Netty would encode them twice. */
+    public String inAscii() {
+        String raw = query == null ? path : path + "?" + query;
+        for (int i = 0; i < raw.length(); i++) {
+            if (raw.charAt(i) >= 0x80) {
+                return NOT_ASCII.matcher(raw).replaceAll(found -> "%" + Integer.toHexString(raw.charAt(found.start())));
+            }
+        }
+        return raw;
     }
 
     /** The last part of the path, decoded; {@code what} names it in an error. */

@@ -38,7 +38,7 @@ public final class PrefixOwner {
     private static final Pattern VALUE =
             Pattern.compile("(\\S*)(?: ([0-9a-f]{16})/(\\d{1,18})/(\\d{1,18}|-)(?= ))?(?:\\s(.*))?", Pattern.DOTALL);
     /** Id and name in a line of {@code CLIENT LIST}. */
-    private static final Pattern CLIENT = Pattern.compile("(?m)^id=(\\d+) .* name=(\\S*) ");
+    private static final Pattern CLIENT = Pattern.compile("(?m)^id=(\\d+) .*? name=(\\S*) ");
     /** Number of looks after which a beat that doesn't move is that of a dead process. */
     private static final int WATCHES = 6;
 
@@ -46,7 +46,7 @@ public final class PrefixOwner {
 
     private final String id;
     private final String where;
-    /** The lowest number that our claims may have; 0 if any will do. */
+    /** The number of our claims; 0 if any will do. */
     private final long epoch;
 
     private final String token;
@@ -76,7 +76,8 @@ public final class PrefixOwner {
     }
 
     /**
-     * An owner that was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed.
+     * An owner that was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A chosen
+     * owner never takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
      *
      * @param epoch rises with each owner; 0 if nobody chooses
      */
@@ -123,7 +124,12 @@ public final class PrefixOwner {
 
     /** True if the prefix was ours and now belongs to another process. */
     boolean isTaken() {
-        return elsewhere;
+        return elsewhere || (isChosen() && isFenced());
+    }
+
+    /** True if this process will never claim the prefix again. */
+    boolean isFenced() {
+        return taken != null;
     }
 
     // ---- new connections
@@ -178,6 +184,10 @@ public final class PrefixOwner {
     private Future<Void> judge(Owner found, RedisLink link, int watched) {
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
+        if (isChosen() && (isFenced() || (!ours && found.exists()))) {
+            taken = Objects.requireNonNullElse(taken, found.where);
+            return refused(link, "was taken from this server by the one on " + taken);
+        }
         if (ours) {
             return settle(found, link);
         }
@@ -197,7 +207,7 @@ public final class PrefixOwner {
                     "was taken from this server by the one on " + found.where
                             + "; only one of them can go on: stop one, and start the other again");
         }
-        if (!found.exists() || found.beat.equals(STOPPED) || here || epoch > 0 || watched == WATCHES) {
+        if (!found.exists() || found.beat.equals(STOPPED) || here || watched == WATCHES) {
             return claim(found, link).compose(now -> judge(now, link, 0));
         }
         if (watched == 0) {
@@ -224,7 +234,8 @@ public final class PrefixOwner {
 
     /** Claims the prefix if nobody was faster; gives the present owner. */
     private Future<Owner> claim(Owner found, RedisLink link) {
-        long next = Math.max(Math.max(found.claim, claim.get()) + 1, epoch);
+        long next = isChosen() ? epoch : Math.max(found.claim, claim.get()) + 1;
+        settled.accumulateAndGet(next - 1, Math::min);
         if (!found.token.equals(token)) {
             before = found.token;
         }
@@ -307,6 +318,9 @@ public final class PrefixOwner {
                 return judge(now, link, 0);
             }
             elsewhere = true;
+            if (isChosen()) {
+                taken = now.where;
+            }
             LOG.error(
                     "the Redis prefix '{}' was taken by the server on {}",
                     link.keys().prefix(),

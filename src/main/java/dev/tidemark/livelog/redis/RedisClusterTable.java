@@ -63,6 +63,12 @@ public final class RedisClusterTable implements ClusterTable {
                 .map(row -> owner(row.toString()));
     }
 
+    /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
+    public Future<String> agree(String terms) {
+        return send(Scripts.eval(Scripts.CLAIM, settings.keys().owner()).arg("").arg(terms))
+                .map(Response::toString);
+    }
+
     /** Closes the connection. Later calls fail. */
     public Future<Void> close() {
         Promise<Void> done = Promise.promise();

@@ -24,6 +24,7 @@ import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +113,11 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return owner.isAlone();
     }
 
+    /** True if the prefix is lost for good. */
+    public boolean isFenced() {
+        return owner.isFenced();
+    }
+
     private void beat() {
         if (beating.compareAndSet(false, true)) {
             use(shared -> owner.beat(shared.link).compose(written -> {
@@ -144,7 +150,6 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     @Override
     public Future<StripeAppender> connect(Runnable onClosed) {
         return connect(settings.commandMs(), onClosed, link -> {
-            link.replicate(replicas);
             return link.send(Scripts.loadAppend())
                     .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1))));
         });
@@ -153,6 +158,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     /** Makes a connection that may be used, because the prefix is ours. */
     private <T> Future<T> connect(int timeoutMs, Runnable onClosed, Function<RedisLink, Future<T>> use) {
         return RedisLink.connect(vertx, settings, timeoutMs, clock, onClosed).compose(link -> {
+            link.replicate(replicas);
             link.measure(commandTimes);
             return owner.check(link).compose(ours -> use.apply(link)).onFailure(unfit -> link.close());
         });
@@ -216,8 +222,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     @Override
     public Future<Map<String, String>> registered() {
+        return fields(keys.streams());
+    }
+
+    private Future<Map<String, String>> fields(String hash) {
         // Redis 6 answers with names and values in turn, or with a map; the client reads both.
-        return send(Request.cmd(Command.HGETALL).arg(keys.streams()))
+        return send(Request.cmd(Command.HGETALL).arg(hash))
                 .map(answer -> answer == null
                         ? Map.of()
                         : answer.getKeys().stream()
@@ -248,6 +258,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     public Future<Void> forget() {
         return send(Request.cmd(Command.DEL)
                         .arg(keys.owner())
+                        .arg(keys.deleted())
                         .arg(keys.reserved())
                         .arg(keys.streams()))
                 .mapEmpty();
@@ -260,7 +271,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** Keeps a text that the next owner of the prefix needs. */
     public Future<Void> reserve(String text) {
-        return send(Request.cmd(Command.SET).arg(keys.reserved()).arg(text)).mapEmpty();
+        return sendAll(List.of(Request.cmd(Command.SET).arg(keys.reserved()).arg(text)));
     }
 
     /** The text of {@link #reserve}; empty if there is none. */
@@ -268,16 +279,49 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return send(Request.cmd(Command.GET).arg(keys.reserved())).map(text -> text == null ? "" : text.toString());
     }
 
+    /** Replaces the description of a stream in the registry. */
+    public Future<Void> register(StreamId stream, String description) {
+        return setField(keys.streams(), stream.name().value(), description);
+    }
+
+    /** Keeps the tombstone of a stream for the next owners of the prefix. */
+    public Future<Void> bury(StreamId stream, String tombstone) {
+        return setField(keys.deleted(), stream.generation().toString(), tombstone);
+    }
+
+    /** The tombstones given to {@link #bury}. */
+    public Future<Collection<String>> tombstones() {
+        return fields(keys.deleted()).map(Map::values);
+    }
+
+    public Future<Void> dropTombstone(StreamId stream) {
+        return sendAll(List.of(Request.cmd(Command.HDEL)
+                .arg(keys.deleted())
+                .arg(stream.generation().toString())));
+    }
+
+    private Future<Void> setField(String hash, String field, String value) {
+        return sendAll(List.of(Scripts.eval(Scripts.SET_FIELD, hash).arg(field).arg(value)));
+    }
+
+    /** True once every call fails for good, because the server stops. */
+    public boolean isClosed() {
+        return closed;
+    }
+
     private Future<@Nullable Response> send(Request request) {
         return use(shared -> shared.link.send(request));
     }
 
-    /** Sends all requests at once, pipelined; fails with the first failure. */
+    /**
+     * Sends writes at once, pipelined; fails with the first failure. A shard waits for the replicas as with events, because its next owner
+     * has no other source.
+     */
     private Future<Void> sendAll(List<Request> requests) {
         return use(shared -> {
             List<Future<?>> answers = new ArrayList<>();
             for (Request request : requests) {
-                answers.add(shared.link.send(request));
+                answers.add(owner.isChosen() ? shared.link.write(request, 0) : shared.link.send(request));
             }
             return Future.join(answers).mapEmpty();
         });

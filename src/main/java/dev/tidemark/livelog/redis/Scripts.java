@@ -250,6 +250,12 @@ public final class Scripts {
             return 0
             """;
 
+    /** Sets the field ARGV[1] of a hash to ARGV[2]. The deletion comes first for a full Redis, see {@link #CLAIM}. */
+    static final String SET_FIELD = """
+            redis.call('HDEL', KEYS[1], ARGV[1])
+            return redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+            """;
+
     /** Removes a stream from the registry, unless the description names another generation. */
     static final String DELETE_REGISTERED = """
             local description = redis.call('HGET', KEYS[1], ARGV[1])

@@ -73,7 +73,7 @@ public final class SeamRead {
         long archivedEvents = archive.events();
         return new Seam(
                 earliest(archive, first),
-                watermark,
+                Position.min(watermark, archive.shownWatermark()),
                 first,
                 snapshot.isOpen() ? snapshot.frontier() : watermark,
                 Position.max(snapshot.tail(), watermark),

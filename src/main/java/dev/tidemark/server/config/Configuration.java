@@ -2,12 +2,12 @@ package dev.tidemark.server.config;
 
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.tier.StoreUrl;
-import io.vertx.core.net.HostAndPort;
 import java.net.InetAddress;
+import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,26 +90,23 @@ public record Configuration(
     }
 
     /**
-     * The configuration for the server of a shard, if this one is that of a node. Each shard has its own Redis prefix, port, folder in the tier
+     * The configuration for the server of a shard, if this one is that of a node. Each shard has its own Redis prefix, folder in the tier
      * and data directory. The latter holds nothing that can't be lost, and is new for each owner.
      */
     public Configuration ofShard(int shard, long epoch) {
         Map<ConfigurationKey<?>, Object> own = new HashMap<>(values);
-        HostAndPort listen = HostAndPort.parseAuthority(get(ConfigurationKey.CLUSTER_LISTEN), -1);
+
         String name = "shard-" + shard;
         own.put(ConfigurationKey.CLUSTER_NAME, "none");
         own.put(ConfigurationKey.DATA, get(ConfigurationKey.DATA).resolve(name).resolve(Long.toString(epoch)));
-        // Fronts speak TLS with clients, and plain HTTP with the servers behind them.
+        // Clients come through the node. Only rehearsals listen by themselves.
         List.of(
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,
                         ConfigurationKey.HTTP_TLS_KEY,
                         ConfigurationKey.HTTP_TLS_CLIENT_CA)
                 .forEach(file -> own.put(file, NO_FILE));
-        own.put(ConfigurationKey.HTTP_HOST, listen.host());
-        own.put(ConfigurationKey.HTTP_PORT, listen.port() + shard);
-        List<String> hosts = new ArrayList<>(get(ConfigurationKey.HTTP_HOSTS));
-        hosts.add(get(ConfigurationKey.HTTP_HOST));
-        own.put(ConfigurationKey.HTTP_HOSTS, hosts);
+        own.put(ConfigurationKey.HTTP_HOST, "127.0.0.1");
+        own.put(ConfigurationKey.HTTP_PORT, 0);
         own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + "." + shard + "}");
         own.put(ConfigurationKey.TIER_URL, StoreUrl.below(get(ConfigurationKey.TIER_URL), name));
         own.put(ConfigurationKey.TIER_REQUIRED, true);
@@ -141,6 +138,33 @@ public record Configuration(
                 || !OptionalInt.empty().equals(values.get(ConfigurationKey.RESP_PORT))) {
             throw new ConfigurationException("cluster.name: a cluster has no adopt.sources and no resp.port");
         }
+        if ("none".equals(values.get(ConfigurationKey.CLUSTER_SECRET))) {
+            throw new ConfigurationException(
+                    "cluster.secret: is needed with cluster.name, the same on all nodes; `openssl rand -hex 16` makes one");
+        }
+        String host = nodeUrl(values).getHost();
+        if (host == null || host.equals("0.0.0.0") || (isLoopback(host) && !hasLocalRedis(values))) {
+            throw new ConfigurationException("cluster.url: nodes on other machines can't call " + nodeUrl(values)
+                    + "; set cluster.listen or cluster.url to an address of this machine in their network");
+        }
+    }
+
+    private static boolean hasLocalRedis(Map<ConfigurationKey<?>, Object> values) {
+        RedisAddress redis = RedisAddress.parse(String.valueOf(values.get(ConfigurationKey.REDIS_URL)));
+        String host = redis.lookup() == null
+                ? redis.host()
+                : redis.lookup().servers().get(0).host();
+        return host.isEmpty() || isLoopback(host);
+    }
+
+    /** The address under which other nodes reach this one. */
+    public URI nodeUrl() {
+        return nodeUrl(values);
+    }
+
+    private static URI nodeUrl(Map<ConfigurationKey<?>, Object> values) {
+        String url = String.valueOf(values.get(ConfigurationKey.CLUSTER_URL));
+        return URI.create(url.equals("auto") ? "http://" + values.get(ConfigurationKey.CLUSTER_LISTEN) : url);
     }
 
     private static boolean isOpen(Map<ConfigurationKey<?>, Object> values) {

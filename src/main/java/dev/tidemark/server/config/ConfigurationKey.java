@@ -226,13 +226,22 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** This node's name; {@code auto} for the host name. */
     public static final ConfigurationKey<String> CLUSTER_NODE = key(
             "cluster.node", ValueForm.text("[A-Za-z0-9._-]{1,64}", "auto, or 1 to 64 of A-Z a-z 0-9 . _ -"), "auto");
-    /** Address at which other nodes reach this one, with the port of the first shard. Each further shard has the next port. */
+    /** Address on which this node listens for the others. */
     public static final ConfigurationKey<String> CLUSTER_LISTEN = key(
             "cluster.listen",
             ValueForm.text(
                     "[A-Za-z0-9._-]{1,253}:[1-9]\\d{0,4}",
                     "an address of this machine and a port, such as 10.0.0.5:8441"),
             "127.0.0.1:8441");
+    /** Address that other nodes call; {@code auto} for {@link #CLUSTER_LISTEN}. */
+    public static final ConfigurationKey<String> CLUSTER_URL = key(
+            "cluster.url",
+            ValueForm.text(
+                    "auto|http://[A-Za-z0-9.-]{1,253}:[1-9]\\d{0,4}",
+                    "auto, or a URL with a port, such as http://10.0.0.5:8441"),
+            "auto");
+    /** The text by which the nodes know each other. */
+    public static final ConfigurationKey<String> CLUSTER_SECRET = key("cluster.secret", ValueForm.secret(), "none");
     /** Number of parts into which the cluster's streams are dealt. */
     public static final ConfigurationKey<Integer> CLUSTER_SHARDS = key("cluster.shards", ValueForm.count(1, 256), "12");
     /** Silence of a node after which others take over what it has. */

@@ -150,6 +150,17 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
         });
     }
 
+    /** A text that no message repeats. */
+    static ValueForm<String> secret() {
+        String allowed = "none, or 32 to 256 ASCII characters without blanks";
+        return new ValueForm<>(allowed, text -> {
+            if (!text.matches("none|[!-~]{32,256}")) {
+                throw new IllegalArgumentException("this value isn't allowed; allowed is " + allowed);
+            }
+            return text;
+        });
+    }
+
     /** Words that match a regular expression, as a list or separated by commas. */
     static ValueForm<List<String>> list(String pattern, String allowed) {
         ValueForm<String> word = text(pattern, allowed);

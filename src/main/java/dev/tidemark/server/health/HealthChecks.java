@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
@@ -24,7 +26,8 @@ public final class HealthChecks implements Health {
 
     private final Vertx vertx;
     private final Assembly parts;
-    private final ServerMetrics metrics;
+    private final List<String> metricsOf;
+    private final Supplier<String> processMetrics;
     private final Clock clock;
     private final boolean clockIsATests;
     private final BooleanSupplier stopping;
@@ -32,17 +35,25 @@ public final class HealthChecks implements Health {
     /** The last result of each check by name, which tells since when the check has its status. */
     private final Map<String, Check> last = new ConcurrentHashMap<>();
 
-    /** @param metricsOf beginnings of the names of streams that have metrics of their own */
+    /** Made for the first request, so that a start doesn't wait for it. */
+    private @Nullable ServerMetrics metrics;
+
+    /**
+     * @param metricsOf beginnings of the names of streams that have metrics of their own
+     * @param processMetrics gives the figures of the process; none for a shard
+     */
     public HealthChecks(
             Vertx vertx,
             Assembly parts,
             List<String> metricsOf,
+            Supplier<String> processMetrics,
             Clock clock,
             boolean clockIsATests,
             BooleanSupplier stopping) {
         this.vertx = vertx;
         this.parts = parts;
-        this.metrics = new ServerMetrics(parts, metricsOf);
+        this.metricsOf = metricsOf;
+        this.processMetrics = processMetrics;
         this.clock = clock;
         this.clockIsATests = clockIsATests;
         this.stopping = stopping;
@@ -51,7 +62,14 @@ public final class HealthChecks implements Health {
 
     @Override
     public Future<String> metrics() {
-        return vertx.executeBlocking(metrics::scrape, false);
+        return vertx.executeBlocking(() -> serverMetrics().scrape() + processMetrics.get(), false);
+    }
+
+    private synchronized ServerMetrics serverMetrics() {
+        if (metrics == null) {
+            metrics = new ServerMetrics(parts, metricsOf);
+        }
+        return metrics;
     }
 
     @Override

@@ -1,9 +1,6 @@
 package dev.tidemark.server.health;
 
 import dev.tidemark.adopt.Adopter;
-import dev.tidemark.http.HttpEdge;
-import dev.tidemark.http.follow.FollowFigures;
-import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -13,41 +10,22 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.runtime.DurationHistogram;
 import dev.tidemark.server.AdoptedSources;
 import dev.tidemark.server.Assembly;
-import dev.tidemark.server.Server;
 import dev.tidemark.tier.TierFigures;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.binder.MeterBinder;
-import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmHeapPressureMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.binder.logging.LogbackMetrics;
-import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
-import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
-import io.micrometer.core.instrument.config.MeterFilter;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
-import java.util.function.ToLongFunction;
 
 /**
  * {@code /metrics}: figures that the parts of the server keep anyway, read on request. Every counter is there from the start, with 0, so
  * that alerts have something to compare with. Any thread.
  */
-final class ServerMetrics {
-    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final LabelledSeries series = new LabelledSeries(registry.getPrometheusRegistry());
+final class ServerMetrics extends Meters {
+
     private final Assembly parts;
-    private final List<HttpEdge> edges;
+
     private final List<String> streamsChosen;
     /** Result of the last walk over all streams. */
     private volatile StreamTotals streams = StreamTotals.NONE;
@@ -57,12 +35,9 @@ final class ServerMetrics {
     /** @param streamsChosen beginnings of the names of streams that have series of their own */
     ServerMetrics(Assembly parts, List<String> streamsChosen) {
         this.parts = parts;
-        this.edges = parts.edges.view();
+
         this.streamsChosen = streamsChosen;
-        // These two have names that Prometheus's own check objects to.
-        registry.config()
-                .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"))
-                .meterFilter(MeterFilter.denyNameStartsWith("system.cpu.count"));
+
         appends(parts.keepers);
         redis(parts.found.live().liveLog());
         folds();
@@ -73,7 +48,6 @@ final class ServerMetrics {
         if (parts.tier != null) {
             tier(parts.tier.figures());
         }
-        process();
     }
 
     /** All metrics in the text format of Prometheus. Walks over all streams, so this is for workers. */
@@ -96,10 +70,7 @@ final class ServerMetrics {
                     keepers,
                     group -> group.refused(reason));
         }
-        Map<Labels, Supplier<List<DurationHistogram>>> acks = new LinkedHashMap<>();
-        acks.put(Labels.of("ack", "live"), () -> ofEdges(edge -> edge.figures.liveAcks));
-        acks.put(Labels.of("ack", "archived"), () -> ofEdges(edge -> edge.figures.archivedAcks));
-        series.histogram("tidemark_append_seconds", "Time from a whole append request to its acknowledgement", acks);
+
         counter("tidemark.late.rescued", "Late events that were stored and marked", keepers, KeeperGroup::lateRescued);
         counter(
                 "tidemark.times.refused",
@@ -175,33 +146,6 @@ final class ServerMetrics {
                 "Subscriptions that are given history, or fell behind",
                 reads,
                 StreamReads::subscriptionsBehind);
-        gauge(
-                "tidemark.subscribers.waiting.bytes",
-                "Bytes written for WebSocket subscribers that they haven't taken yet",
-                edges,
-                all -> sum(all, FollowFigures::waitingBytes));
-        counter(
-                "tidemark.subscribers.events",
-                "Events given to subscribers",
-                edges,
-                all -> sum(all, FollowFigures::events));
-        counter(
-                "tidemark.subscribers.encoded.events",
-                "Events put into frames for subscribers; those of one event loop share them",
-                edges,
-                all -> sum(all, FollowFigures::encodedEvents));
-        for (Closed reason : Closed.values()) {
-            counter(
-                    "tidemark.subscribers.closed",
-                    "Subscriptions that ended",
-                    Tags.of("reason", reason.label()),
-                    edges,
-                    all -> sum(all, figures -> figures.closedFor(reason)));
-        }
-        series.histogram(
-                "tidemark_delivery_lag_seconds",
-                "Time from an event's arrival until a subscriber at the tail is given the event",
-                Map.of(Labels.EMPTY, () -> ofEdges(edge -> edge.followFigures().lag)));
     }
 
     private void streams() {
@@ -306,54 +250,5 @@ final class ServerMetrics {
         counter("tidemark.tier.segments", "Segments stored in the tier", tier, TierFigures::segments);
         counter("tidemark.tier.bytes", "Bytes of the segments stored in the tier", tier, TierFigures::bytes);
         counter("tidemark.tier.failures", "Attempts to write to the tier that failed", tier, TierFigures::failures);
-    }
-
-    private void process() {
-        series.answers("tidemark_http_requests", "Answers to HTTP requests", edges);
-        series.info("tidemark_build", "Version of the server", Labels.of("version", Server.version()));
-        List<MeterBinder> binders = List.of(
-                new JvmMemoryMetrics(),
-                new JvmGcMetrics(),
-                new JvmHeapPressureMetrics(),
-                new JvmThreadMetrics(),
-                new ProcessorMetrics(),
-                new FileDescriptorMetrics(),
-                new UptimeMetrics(),
-                new LogbackMetrics());
-        binders.forEach(binder -> binder.bindTo(registry));
-    }
-
-    // ---- how
-
-    private <T> void counter(String name, String description, T of, ToDoubleFunction<T> figure) {
-        counter(name, description, Tags.empty(), of, figure);
-    }
-
-    private <T> void counter(String name, String description, Tags tags, T of, ToDoubleFunction<T> figure) {
-        FunctionCounter.builder(name, of, figure)
-                .description(description)
-                .tags(tags)
-                .register(registry);
-    }
-
-    private <T> void gauge(String name, String description, T of, ToDoubleFunction<T> figure) {
-        Gauge.builder(name, of, figure)
-                .description(description)
-                .strongReference(true)
-                .register(registry);
-    }
-
-    private void histogram(String name, String description, DurationHistogram of) {
-        series.histogram(name, description, Map.of(Labels.EMPTY, () -> List.of(of)));
-    }
-
-    private List<DurationHistogram> ofEdges(Function<HttpEdge, DurationHistogram> histogram) {
-        return edges.stream().map(histogram).toList();
-    }
-
-    private static double sum(List<HttpEdge> edges, ToLongFunction<FollowFigures> figure) {
-        return edges.stream()
-                .mapToLong(edge -> figure.applyAsLong(edge.followFigures()))
-                .sum();
     }
 }

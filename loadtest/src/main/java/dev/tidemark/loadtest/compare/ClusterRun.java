@@ -6,7 +6,6 @@ import dev.tidemark.loadtest.Payloads;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.system.Deployment;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -23,8 +22,11 @@ final class ClusterRun {
     private static final int NODES = 3;
     private static final int STREAMS = 20;
     private static final int DELAYED_PER_SECOND = 500;
-    /** Each load comes at full speed for so many warm-ups for each server before anything counts: until then the JVMs compile. */
-    private static final int WARM_UPS = 10;
+    /** Each load comes for so many times {@code --warm-up} before anything counts: until then the JVMs compile. */
+    private static final int WARM_UPS = 30;
+
+    /** Events that fill 32 MiB of an archive, after which a stream is uploaded. */
+    private static final int UPLOAD_EVENTS = 110_000;
 
     private static final double CPU_RATIO_MAX = 1.2;
     private static final double DELAY_MS_MAX = 0.5;
@@ -32,14 +34,15 @@ final class ClusterRun {
     private static final String METHOD = """
             Open loop over %d streams. CPU time is that of all Tidemark processes in their own turns, with their garbage collectors and compilers, and without Redis.
             The single server has the same settings as the nodes: a Redis with a replica that must have each event (`redis.replicas: 1`), and a directory as object storage (`tier.required: true`).
-            Each turn ends with a fold of all streams, so that what it appended is folded in it. Figures are medians of the turns.
+            Both get the same warm-up, so their streams are equally long. Figures are medians of the turns.
             Of forwarded requests, %d/s go in turns to a stream's owner and to another node.
             """.formatted(STREAMS, DELAYED_PER_SECOND);
 
     /** The events of a second, and how many share a request. */
     private enum Load {
         BATCHES("20,000 events/s in batches of 100", 200, 100),
-        SINGLE("1,000 events/s, one a request", 1_000, 1);
+        SINGLE("1,000 events/s, one a request", 1_000, 1),
+        MANY_SINGLE("3,000 events/s, one a request", 3_000, 1);
 
         private final String title;
         private final int requestsPerSecond;
@@ -54,7 +57,6 @@ final class ClusterRun {
 
     /** The servers that get the load. */
     private enum Target {
-        PLAIN("a server with its own Redis, no replica and no object storage"),
         SINGLE("a single server"),
         ANY_NODE("three nodes, each request to a random one"),
         OWNER("three nodes, each request to the stream's owner");
@@ -76,79 +78,83 @@ final class ClusterRun {
     /** Gives the part of the results. */
     String run(String head) throws IOException, InterruptedException {
         String fsync = options.fsyncs().get(0);
-        try (Deployment plain = Deployment.single(options.server());
-                Deployment single = Deployment.replicated(options.server(), fsync, 1);
+        try (Deployment single = Deployment.replicated(options.server(), fsync, 1);
                 Deployment cluster = Deployment.replicated(options.server(), fsync, NODES)) {
-            deployments.putAll(Map.of(
-                    Target.PLAIN, plain, Target.SINGLE, single, Target.ANY_NODE, cluster, Target.OWNER, cluster));
-            for (Target target : List.of(Target.PLAIN, Target.SINGLE, Target.ANY_NODE)) {
-                warmUp(target);
-            }
+            deployments.putAll(Map.of(Target.SINGLE, single, Target.ANY_NODE, cluster, Target.OWNER, cluster));
+            create(single);
+            create(cluster);
             return head + "\n" + METHOD + "\n" + cpuTimes() + "\n" + delays(cluster);
         }
     }
 
-    /** Gives all loads at full speed. The streams are made one by one before, because first appends are slow. */
-    private void warmUp(Target target) throws IOException, InterruptedException {
-        Deployment deployment = Objects.requireNonNull(deployments.get(target));
+    /**
+     * Makes the streams, each with another length. Otherwise all would be uploaded in the same turn, and the median would leave that work out.
+     */
+    private static void create(Deployment deployment) throws IOException {
         try (Http http = new Http(deployment.ports().get(0))) {
             for (int stream = 0; stream < STREAMS; stream++) {
-                Http.Answer unused = http.expect(201, append(stream, 1));
-            }
-        }
-        for (Load load : Load.values()) {
-            try (HttpConnections connections = connections(target)) {
-                List<Throughput.Sender> senders = new ArrayList<>();
-                for (OpenLoop.Sender sender : senders(connections, load)) {
-                    senders.add(() -> {
-                        sender.send(0);
-                        return load.batch;
-                    });
+                byte[] batch = append(stream, Load.BATCHES.batch);
+                for (int events = 0; events <= stream * UPLOAD_EVENTS / STREAMS; events += Load.BATCHES.batch) {
+                    Http.Answer unused = http.expect(201, batch);
                 }
-                int seconds = WARM_UPS
-                        * options.times().warmUpSeconds()
-                        * deployment.ports().size();
-                double perSecond = Throughput.perSecond(senders, seconds);
-                fold(connections);
-                System.out.printf(
-                        Locale.ROOT,
-                        "    warm-up: %,.0f events/s in batches of %d, %s%n",
-                        perSecond,
-                        load.batch,
-                        target.title);
             }
         }
     }
 
+    /** Gives a load to the single server and to the cluster at the same time. */
+    private void warmUp(Load load, Target cluster) throws IOException, InterruptedException {
+        System.out.println("    warm-up: " + load.title);
+        Throughput.onThreads(List.of(Target.SINGLE, cluster), target -> {
+            try (HttpConnections connections = connections(target)) {
+                Histogram unused = OpenLoop.run(
+                        senders(connections, load),
+                        load.requestsPerSecond,
+                        WARM_UPS * options.times().warmUpSeconds());
+            }
+        });
+    }
+
     // ---- CPU time
 
+    /** CPU time for each event. */
+    private record Micros(double all, double withoutCompilers) {}
+
     private Table cpuTimes() throws IOException, InterruptedException {
-        Table table = new Table("load", "sent to", "CPU time an event", "beside a single server", "reached");
-        rows(table, Load.BATCHES, List.of(Target.PLAIN, Target.SINGLE, Target.ANY_NODE), Target.ANY_NODE);
+        Table table = new Table(
+                "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
+        warmUp(Load.SINGLE, Target.ANY_NODE);
+        warmUp(Load.BATCHES, Target.ANY_NODE);
+        rows(table, Load.BATCHES, List.of(Target.SINGLE, Target.ANY_NODE), Target.ANY_NODE);
+        warmUp(Load.SINGLE, Target.OWNER);
         rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
+        rows(table, Load.MANY_SINGLE, List.of(Target.SINGLE, Target.OWNER), Target.OWNER);
         return table;
     }
 
     /** @param judged the target that has a bar */
     private void rows(Table table, Load load, List<Target> targets, Target judged)
             throws IOException, InterruptedException {
-        InTurns<Target, Double> micros = InTurns.measure(
+        InTurns<Target, Micros> micros = InTurns.measure(
                 options.rounds(),
                 targets,
                 target -> cpuMicros(target, load, options.times().seconds()));
         for (Target target : targets) {
-            InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Double::doubleValue);
+            InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Micros::all);
             table.row(
                     load.title,
                     target.title,
-                    Unit.MICROSECONDS.shown(micros.median(target, Double::doubleValue)),
+                    Unit.MICROSECONDS.shown(micros.median(target, Micros::all)),
                     target == Target.SINGLE ? "" : ratios.shown(),
+                    target == Target.SINGLE
+                            ? ""
+                            : micros.ratios(target, Target.SINGLE, Micros::withoutCompilers)
+                                    .shown(),
                     target == judged ? ratios.reached(CPU_RATIO_MAX) : "");
         }
     }
 
     /** The CPU time of all the target's servers for each event. */
-    private double cpuMicros(Target target, Load load, int seconds) throws IOException, InterruptedException {
+    private Micros cpuMicros(Target target, Load load, int seconds) throws IOException, InterruptedException {
         Deployment deployment = Objects.requireNonNull(deployments.get(target));
         try (HttpConnections connections = connections(target)) {
             LongAdder requests = new LongAdder();
@@ -160,17 +166,20 @@ final class ClusterRun {
                 });
             }
             double before = deployment.cpuSeconds();
+            double compiledBefore = deployment.compilerSeconds();
             Histogram latencies = OpenLoop.run(senders, load.requestsPerSecond, seconds);
-            fold(connections);
-            double micros = (deployment.cpuSeconds() - before) * 1e6 / (requests.sum() * load.batch);
+            double events = (double) requests.sum() * load.batch;
+            double micros = (deployment.cpuSeconds() - before) * 1e6 / events;
+            double compiling = (deployment.compilerSeconds() - compiledBefore) * 1e6 / events;
             System.out.printf(
                     Locale.ROOT,
-                    "    %-34s %-62s %.2f µs of CPU, p50 %.3f ms%n",
+                    "    %-34s %-48s %.2f µs of CPU (compilers %.2f), p50 %.3f ms%n",
                     load.title,
                     target.title,
                     micros,
+                    compiling,
                     latencies.getValueAtPercentile(50) / 1e6);
-            return micros;
+            return new Micros(micros, micros - compiling);
         }
     }
 
@@ -203,14 +212,6 @@ final class ClusterRun {
     /** The connections of one stream. */
     private static HttpConnections own(HttpConnections all, int stream) {
         return all.part(stream, all.all().size() / STREAMS);
-    }
-
-    private static void fold(HttpConnections connections) throws IOException {
-        for (int stream = 0; stream < STREAMS; stream++) {
-            byte[] nothing = "{}".getBytes(StandardCharsets.UTF_8);
-            byte[] fold = Http.request("POST", "/v1/streams/" + name(stream) + "/fold", "application/json", nothing);
-            Http.Answer unused = own(connections, stream).all().get(0).expect(200, fold);
-        }
     }
 
     // ---- delay
@@ -250,7 +251,7 @@ final class ClusterRun {
             Histogram unused = OpenLoop.run(
                     senders,
                     DELAYED_PER_SECOND,
-                    2 * options.rounds() * options.times().seconds());
+                    options.rounds() * options.times().seconds());
         }
         double[] p50 = latencies.stream()
                 .mapToDouble(each -> each.getValueAtPercentile(50) / 1e6)

@@ -9,37 +9,28 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Servers that have the same streams, with the Redis that they share: a single server, or the nodes of a cluster. Any thread. */
 public final class Deployment implements AutoCloseable {
-    /** The default of {@code cluster.shards}: a node uses so many ports. */
+    /** The default of {@code cluster.shards}. */
     private static final int SHARDS = 12;
 
-    private static final Pattern SHARD = Pattern.compile("shard=\"\\d+\"");
     private static final long SPREAD_SECONDS_MAX = 60;
     private static final long POLL_MS = 200;
 
-    private final List<Server> servers = new CopyOnWriteArrayList<>();
+    private final List<Tidemark> servers = new CopyOnWriteArrayList<>();
     private final Deque<RedisServer> redis = new ArrayDeque<>();
-
-    /** @param shardPort port of a node's first shard; 0 for a single server */
-    private record Server(Tidemark process, int shardPort) {
-        boolean owns(int port) {
-            return port >= shardPort && port < shardPort + SHARDS;
-        }
-    }
 
     private Deployment() {}
 
     /** One server with a Redis of its own, and no object storage. */
     public static Deployment single(Tidemark.Start start) throws IOException, InterruptedException {
         Deployment deployment = new Deployment();
-        deployment.servers.add(new Server(Tidemark.start(start), 0));
+        deployment.servers.add(Tidemark.start(start));
         return deployment;
     }
 
@@ -69,7 +60,7 @@ public final class Deployment implements AutoCloseable {
                     "TIDEMARK_TIER_REQUIRED",
                     "true"));
             if (count == 1) {
-                deployment.servers.add(new Server(Tidemark.start(common), 0));
+                deployment.servers.add(Tidemark.start(common));
             } else {
                 deployment.startNodes(common, count);
             }
@@ -81,14 +72,19 @@ public final class Deployment implements AutoCloseable {
     }
 
     private void startNodes(Tidemark.Start common, int count) throws IOException, InterruptedException {
+        String secret = UUID.randomUUID().toString();
         List<Integer> numbers = IntStream.range(0, count).boxed().toList();
         Throughput.onThreads(numbers, number -> {
-            int shardPort = ServerProcess.freePorts(SHARDS);
             Tidemark.Start start = common.with(Map.of(
-                    "TIDEMARK_CLUSTER_NAME", "loadtest",
-                    "TIDEMARK_CLUSTER_NODE", "node-" + number,
-                    "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + shardPort));
-            servers.add(new Server(Tidemark.start(start), shardPort));
+                    "TIDEMARK_CLUSTER_NAME",
+                    "loadtest",
+                    "TIDEMARK_CLUSTER_NODE",
+                    "node-" + number,
+                    "TIDEMARK_CLUSTER_LISTEN",
+                    "127.0.0.1:" + ServerProcess.lowFreePort(),
+                    "TIDEMARK_CLUSTER_SECRET",
+                    secret));
+            servers.add(Tidemark.start(start));
         });
         for (int port : ports()) {
             awaitShards(port, SHARDS / count);
@@ -99,7 +95,9 @@ public final class Deployment implements AutoCloseable {
     private static void awaitShards(int port, int wanted) throws IOException, InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SPREAD_SECONDS_MAX);
         try (Http http = new Http(port)) {
-            while (shards(http.expect(200, Http.get("/metrics")).text()) != wanted) {
+            while (!http.expect(200, Http.get("/metrics"))
+                    .text()
+                    .contains("\ntidemark_cluster_shards " + wanted + "\n")) {
                 if (System.nanoTime() - end > 0) {
                     throw new IOException(
                             "the shards weren't spread over the nodes within " + SPREAD_SECONDS_MAX + " s");
@@ -109,20 +107,12 @@ public final class Deployment implements AutoCloseable {
         }
     }
 
-    private static long shards(String metrics) {
-        return SHARD.matcher(metrics)
-                .results()
-                .map(MatchResult::group)
-                .distinct()
-                .count();
-    }
-
     /** Ports that take requests for any stream. */
     public List<Integer> ports() {
-        return servers.stream().map(server -> server.process.port()).toList();
+        return servers.stream().map(Tidemark::port).toList();
     }
 
-    /** Port for the requests of one stream alone. In a cluster, that is the port of its shard. */
+    /** Port of the server that has a stream. */
     public int ownerPort(String stream) throws IOException {
         int any = ports().get(0);
         try (Http http = new Http(any)) {
@@ -134,26 +124,30 @@ public final class Deployment implements AutoCloseable {
 
     /** Port of a node that forwards what is for the owner at the given port. */
     public int forwardingPort(int ownerPort) {
-        return servers.stream()
-                .filter(server -> !server.owns(ownerPort))
-                .findFirst()
-                .orElseThrow()
-                .process
-                .port();
+        return ports().stream().filter(port -> port != ownerPort).findFirst().orElseThrow();
     }
 
     /** CPU time that the servers have used since their start, in seconds, without that of Redis. */
     public double cpuSeconds() throws IOException {
         double seconds = 0;
-        for (Server server : servers) {
-            seconds += ProcessFigures.cpuSeconds(server.process.pid());
+        for (Tidemark server : servers) {
+            seconds += ProcessFigures.cpuSeconds(server.pid());
+        }
+        return seconds;
+    }
+
+    /** The part of {@link #cpuSeconds} in which the JVMs have compiled. */
+    public double compilerSeconds() throws IOException {
+        double seconds = 0;
+        for (Tidemark server : servers) {
+            seconds += ProcessFigures.compilerSeconds(server.pid());
         }
         return seconds;
     }
 
     @Override
     public void close() {
-        servers.forEach(server -> server.process.close());
+        servers.forEach(Tidemark::close);
         redis.forEach(RedisServer::close);
     }
 }

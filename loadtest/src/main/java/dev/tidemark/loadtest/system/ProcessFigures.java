@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What Linux tells of a process. */
 public final class ProcessFigures {
@@ -23,6 +24,22 @@ public final class ProcessFigures {
     /** CPU time that a process has used since its start, in seconds. */
     public static double cpuSeconds(long pid) throws IOException {
         return cpuSeconds(Files.readString(Path.of("/proc", String.valueOf(pid), "stat")));
+    }
+
+    /** CPU time that the present compiler threads of a JVM have used, in seconds. */
+    static double compilerSeconds(long pid) throws IOException {
+        double seconds = 0;
+        try (Stream<Path> threads = Files.list(Path.of("/proc", String.valueOf(pid), "task"))) {
+            for (Path thread : threads.toList()) {
+                try {
+                    String stat = Files.readString(thread.resolve("stat"));
+                    seconds += stat.contains(" CompilerThre") ? cpuSeconds(stat) : 0;
+                } catch (IOException ended) {
+                    // The thread has just ended.
+                }
+            }
+        }
+        return seconds;
     }
 
     /** The command's name may hold spaces and brackets; what counts comes after the last bracket. */

@@ -17,7 +17,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A process of our own with a temporary directory; both end with {@link #close}, or with this JVM. Any thread. */
@@ -78,13 +77,10 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** The first of so many free ports in a row, below those that the system gives to connections. */
-    static int freePorts(int count) {
-        int first;
-        do {
-            first = ThreadLocalRandom.current().nextInt(PORTS_FROM, PORTS_TO - count);
-        } while (!IntStream.range(first, first + count).allMatch(ServerProcess::isFree));
-        return first;
+    /** A free port below those that the system gives to connections, so that it stays free for a while. */
+    static int lowFreePort() {
+        int port = ThreadLocalRandom.current().nextInt(PORTS_FROM, PORTS_TO);
+        return isFree(port) ? port : lowFreePort();
     }
 
     private static boolean isFree(int port) {

@@ -1,0 +1,100 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.http.Backend;
+import dev.tidemark.http.Health;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** Health and metrics of a node: those of its shards, and its own. Any thread. */
+public final class NodeHealth implements Health {
+    private final Vertx vertx;
+    private final Map<Integer, Backend> served;
+    private final Node node;
+    private final Supplier<String> ownMetrics;
+    private final Clock clock;
+    private volatile Check cluster;
+
+    /**
+     * @param served the shards that are here at each moment
+     * @param ownMetrics gives the figures of the process; blocks
+     */
+    public NodeHealth(Vertx vertx, Map<Integer, Backend> served, Node node, Supplier<String> ownMetrics, Clock clock) {
+        this.vertx = vertx;
+        this.served = served;
+        this.node = node;
+        this.ownMetrics = ownMetrics;
+        this.clock = clock;
+        cluster = new Check("cluster", Status.OK, "", clock.wallMs());
+    }
+
+    /** Each check is as bad as that of the worst shard, and names that shard. */
+    @Override
+    public List<Check> checks() {
+        Map<String, Check> worst = new LinkedHashMap<>();
+        served.forEach((shard, backend) -> {
+            for (Check check : backend.health().checks()) {
+                String detail = check.detail().isEmpty() ? "" : "shard " + shard + ": " + check.detail();
+                worst.merge(
+                        check.name(),
+                        new Check(check.name(), check.status(), detail, check.sinceMs()),
+                        (one, other) -> other.status().compareTo(one.status()) > 0 ? other : one);
+            }
+        });
+        for (String name : List.of("redis", "fold", "disk", "keepers")) {
+            worst.putIfAbsent(name, new Check(name, Status.OK, "", cluster.sinceMs()));
+        }
+        worst.put("cluster", cluster());
+        return List.copyOf(worst.values());
+    }
+
+    private Check cluster() {
+        List<Integer> away = away();
+        Status status = Status.OK;
+        String detail = "this node serves " + served.size() + " of " + node.shards() + " shards";
+        if (node.isLeaving()) {
+            status = Status.FAILING;
+            detail = "the node is stopping";
+        } else if (!away.isEmpty()) {
+            status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
+            detail += "; no node that it reaches serves " + away;
+        }
+        Check before = cluster;
+        Check now = new Check("cluster", status, detail, before.status() == status ? before.sinceMs() : clock.wallMs());
+        cluster = now;
+        return now;
+    }
+
+    private List<Integer> away() {
+        return IntStream.range(0, node.shards())
+                .filter(shard -> node.url(shard) == null)
+                .boxed()
+                .toList();
+    }
+
+    @Override
+    public Future<String> metrics() {
+        Map<Integer, Future<String>> asked = new TreeMap<>();
+        served.forEach(
+                (shard, backend) -> asked.put(shard, backend.health().metrics().otherwise("")));
+        return Future.all(List.copyOf(asked.values()))
+                .compose(all -> vertx.executeBlocking(() -> {
+                    ShardMetrics metrics = new ShardMetrics();
+                    asked.forEach((shard, text) -> metrics.add(shard, text.result()));
+                    return metrics.text()
+                            + ownMetrics.get()
+                            + gauge("tidemark_cluster_shards", "Shards that this node serves", asked.size())
+                            + gauge("tidemark_cluster_shards_away", "Shards that no node serves", away().size());
+                }));
+    }
+
+    private static String gauge(String name, String help, int value) {
+        return "# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n" + name + " " + value + "\n";
+    }
+}

@@ -1,0 +1,150 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.Backend;
+import dev.tidemark.http.ShardMap;
+import dev.tidemark.ingest.AppendRequest;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.Ingest;
+import dev.tidemark.ingest.StreamInfo;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamCopy;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Verification;
+import dev.tidemark.read.View;
+import dev.tidemark.retention.FoldRequests;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The streams of all shards that are served on this node, as those of one server. Each call goes to the shard of its stream. Any thread. */
+public final class NodeStreams implements Ingest, Reads, FoldRequests {
+    private final Map<Integer, Backend> served;
+    private final int shards;
+
+    /** @param served the shards that are here at each moment */
+    public NodeStreams(Map<Integer, Backend> served, int shards) {
+        this.served = served;
+        this.shards = shards;
+    }
+
+    private Backend of(StreamName name) {
+        int shard = ShardMap.shardOf(name, shards);
+        Backend backend = served.get(shard);
+        if (backend == null) {
+            throw Problem.unavailable(
+                    Problem.Stored.NO, "shard " + shard + " has just left this node; nothing was stored");
+        }
+        return backend;
+    }
+
+    private <T> Future<T> call(StreamName name, Function<Backend, Future<T>> call) {
+        try {
+            return call.apply(of(name));
+        } catch (Problem refused) {
+            return Future.failedFuture(refused);
+        }
+    }
+
+    @Override
+    public List<StreamInfo> streams(List<String> prefixes, String after, int limit) {
+        return served.values().stream()
+                .flatMap(shard -> shard.ingest().streams(prefixes, after, limit).stream())
+                .sorted(Comparator.comparing(stream -> stream.id().name().value()))
+                .limit(limit)
+                .toList();
+    }
+
+    @Override
+    public Future<AppendResult> append(AppendRequest request) {
+        return call(request.name(), shard -> shard.ingest().append(request));
+    }
+
+    @Override
+    public StreamInfo stream(StreamName name) {
+        return of(name).ingest().stream(name);
+    }
+
+    @Override
+    public Future<Put> put(StreamName name, Map<String, @Nullable Object> settings) {
+        return call(name, shard -> shard.ingest().put(name, settings));
+    }
+
+    @Override
+    public Future<String> delete(StreamName name) {
+        return call(name, shard -> shard.ingest().delete(name));
+    }
+
+    @Override
+    public Future<Void> release(StreamName name, String entry) {
+        return call(name, shard -> shard.ingest().release(name, entry));
+    }
+
+    @Override
+    public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
+        return call(name, shard -> shard.reads().tail(name, n, view, bytesMax));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request) {
+        return call(name, shard -> shard.reads().scan(name, request));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, PositionRange range) {
+        return call(name, shard -> shard.reads().scan(name, range));
+    }
+
+    @Override
+    public Future<Long> length(StreamName name) {
+        return call(name, shard -> shard.reads().length(name));
+    }
+
+    @Override
+    public Future<Event> event(StreamName name, String id) {
+        return call(name, shard -> shard.reads().event(name, id));
+    }
+
+    @Override
+    public Future<Seam> seam(StreamName name) {
+        return call(name, shard -> shard.reads().seam(name));
+    }
+
+    @Override
+    public Future<StreamAudit> audit(StreamName name) {
+        return call(name, shard -> shard.reads().audit(name));
+    }
+
+    @Override
+    public Future<Verification> verify(StreamName name) {
+        return call(name, shard -> shard.reads().verify(name));
+    }
+
+    @Override
+    public Future<StreamCopy> copy(StreamName name, Position after) {
+        return call(name, shard -> shard.reads().copy(name, after));
+    }
+
+    @Override
+    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
+        return of(name).reads().subscribe(name, request, subscriber);
+    }
+
+    @Override
+    public Future<Position> foldNow(StreamName name) {
+        return call(name, shard -> shard.folds().foldNow(name));
+    }
+}

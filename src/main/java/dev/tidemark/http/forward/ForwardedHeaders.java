@@ -1,0 +1,67 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.Exchange;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The headers of forwarded requests and their answers. */
+final class ForwardedHeaders {
+    /** Address for clients of the node that has the stream. */
+    static final CharSequence OWNER = HttpHeaders.createOptimized("tidemark-owner");
+
+    private static final CharSequence SECRET = HttpHeaders.createOptimized("tidemark-secret");
+
+    /** The client's own connection, by which the owner chooses a stripe and applies limits. */
+    private static final CharSequence CLIENT = HttpHeaders.createOptimized("tidemark-connection");
+
+    private static final List<CharSequence> OF_CONNECTION =
+            names("connection", "keep-alive", "transfer-encoding", "te", "trailer");
+
+    /** Headers of a request that the first node has dealt with. */
+    private static final List<CharSequence> DONE =
+            names("origin", "sec-fetch-site", "expect", "upgrade", "content-length");
+
+    private final String secret;
+    private final byte[] secretBytes;
+
+    ForwardedHeaders(String secret) {
+        this.secret = secret;
+        secretBytes = secret.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static List<CharSequence> names(String... names) {
+        return Stream.of(names).map(HttpHeaders::createOptimized).toList();
+    }
+
+    /** Copies all headers but those that are about one connection. */
+    static void copy(MultiMap from, MultiMap to) {
+        to.addAll(from);
+        OF_CONNECTION.forEach(to::remove);
+    }
+
+    /** Writes the headers with which a client's request goes to another node. */
+    void write(Exchange exchange, MultiMap to) {
+        copy(exchange.request.headers(), to);
+        DONE.forEach(to::remove);
+        to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, exchange.peer.identity());
+    }
+
+    /** Takes a request of another node as one of that node's client. Refuses all that don't come from a node of this cluster. */
+    void accept(Exchange exchange) {
+        String shown = exchange.request.getHeader(SECRET);
+        String client = exchange.request.getHeader(CLIENT);
+        if (shown == null
+                || client == null
+                || !MessageDigest.isEqual(shown.getBytes(StandardCharsets.UTF_8), secretBytes)) {
+            throw new Problem(
+                    Problem.Kind.FORBIDDEN,
+                    "this port (cluster.listen) is for nodes with the same cluster.secret; clients use http.port");
+        }
+        exchange.peer.standsFor(client);
+    }
+}

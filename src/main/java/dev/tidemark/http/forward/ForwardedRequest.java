@@ -1,0 +1,262 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.Accept;
+import dev.tidemark.http.exchange.Exchange;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.net.NetSocket;
+import io.vertx.core.streams.ReadStream;
+import io.vertx.core.streams.WriteStream;
+import java.util.Set;
+
+/**
+ * A request on its way to the owner of its shard, and the answer on its way back. The request is sent again only if it is a read, or if
+ * nothing of it was done for certain. That ends when its client has gone or its time is up.
+ */
+final class ForwardedRequest {
+    /** Status with which a node tells that it doesn't have the shard, and has done nothing. */
+    static final int MISDIRECTED = 421;
+
+    /** Pause before the next look for an owner. */
+    private static final long LOOK_MS = 10;
+
+    /** Heap that a connection to a node takes at most while its client is behind: Vert.x reads 16 pieces ahead. */
+    private static final int READ_AHEAD_BYTES = 16 * NodeConnections.PIECE_BYTES;
+
+    /** Time for a client to take the last frames of a WebSocket that the owner has closed. */
+    private static final long LAST_FRAMES_MS = 5_000;
+
+    private final Exchange exchange;
+    private final HttpServerResponse response;
+    private final int shard;
+    private final NodeConnections nodes;
+    private final Set<ForwardedRequest> followers;
+    private final boolean upgrades;
+    private final boolean follows;
+    private final long untilNs;
+    private Buffer body;
+
+    /**
+     * @param followers has this request for as long as it is a subscription under way
+     * @param holdMs time for which the request may wait for an owner
+     */
+    ForwardedRequest(
+            Exchange exchange,
+            Buffer body,
+            int shard,
+            NodeConnections nodes,
+            Set<ForwardedRequest> followers,
+            long holdMs) {
+        this.exchange = exchange;
+        this.body = body;
+        this.shard = shard;
+        this.nodes = nodes;
+        this.followers = followers;
+        response = exchange.response;
+        untilNs = nodes.clock.monotonicNs() + holdMs * 1_000_000;
+        upgrades = exchange.target.isBelowStream("/subscribe") && exchange.request.canUpgradeToWebSocket();
+        follows = upgrades
+                || (exchange.onlyReads()
+                        && exchange.target.isBelowStream("/events")
+                        && Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT)) == Accept.EVENT_STREAM);
+    }
+
+    /** The answer if nobody knows what became of a request. */
+    static Problem brokenOff(int shard) {
+        return Problem.unavailable(
+                Problem.Stored.UNKNOWN,
+                "the owner of shard " + shard + " broke off; it may have done what was asked, or not");
+    }
+
+    // ---- the way there
+
+    void forward() {
+        String url = nodes.shards.url(shard);
+        if (url == null) {
+            forwardLater();
+        } else {
+            nodes.prepare(exchange, url, follows).onComplete(this::send, refused -> forwardLater());
+        }
+    }
+
+    /** Decides after the pause, because the client may go meanwhile, and this process may stand still for much longer. */
+    private void forwardLater() {
+        nodes.vertx.setTimer(LOOK_MS, id -> {
+            if (isAbandoned() || nodes.clock.monotonicNs() - untilNs >= 0) {
+                refuse(Problem.unavailable(
+                        Problem.Stored.NO, "no node serves shard " + shard + " now; nothing was stored"));
+            } else {
+                forward();
+            }
+        });
+    }
+
+    /** True if the client may have gone, and may have sent the request to another node. */
+    private boolean isAbandoned() {
+        return exchange.answered() || exchange.peer.intake.inputEnded;
+    }
+
+    private void send(HttpClientRequest onward) {
+        if (exchange.answered()) {
+            releaseBody();
+            onward.reset();
+            return;
+        }
+        exchange.onAbandoned(() -> {
+            followers.remove(this);
+            onward.reset();
+        });
+        if (upgrades) {
+            onward.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE);
+            onward.putHeader(HttpHeaders.UPGRADE, HttpHeaders.WEBSOCKET);
+        }
+        (upgrades ? onward.connect() : onward.send(body)).onComplete(this::answer, this::broken);
+    }
+
+    /** Deals with a connection that broke before an answer came. */
+    private void broken(Throwable failure) {
+        if (exchange.onlyReads()) {
+            forwardLater();
+        } else {
+            refuse(brokenOff(shard).causedBy(failure));
+        }
+    }
+
+    private void refuse(Problem problem) {
+        releaseBody();
+        if (follows) {
+            // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
+            cut();
+        } else {
+            exchange.refuse(problem);
+        }
+    }
+
+    private void releaseBody() {
+        body = Buffer.buffer(0);
+        exchange.body.release();
+    }
+
+    void tick(long nowNs) {
+        if (upgrades) {
+            exchange.peer.tickTunnel(nowNs);
+        }
+    }
+
+    /** Ends the client's connection at once. */
+    void cut() {
+        followers.remove(this);
+        exchange.peer.abort();
+    }
+
+    // ---- the way back
+
+    private void answer(HttpClientResponse answer) {
+        answer.exceptionHandler(NodeConnections::broke);
+        if (upgrades && answer.statusCode() != 101) {
+            // A request for an upgrade never ends, so the pool wouldn't get the connection back.
+            answer.end().onComplete(ended -> answer.request().connection().close());
+        }
+        if (answer.statusCode() == MISDIRECTED) {
+            nodes.shards.outdated();
+            forwardLater();
+            return;
+        }
+        releaseBody();
+        String length = answer.getHeader(HttpHeaders.CONTENT_LENGTH);
+        boolean empty = exchange.isHead() || answer.statusCode() == 204;
+        if (isTooLate()) {
+            answer.request().connection().close();
+        } else if (answer.statusCode() == 101) {
+            tunnel(answer);
+        } else if (empty || (length != null && Long.parseLong(length) <= NodeConnections.PIECE_BYTES)) {
+            answer.body().onComplete(content -> answerWhole(answer, content), this::broken);
+        } else {
+            answerInPieces(answer, length == null);
+        }
+    }
+
+    /** True if the client has gone, or if the shard that left this node has answered after all. */
+    private boolean isTooLate() {
+        return exchange.answered() || response.headWritten();
+    }
+
+    private void copyHead(HttpClientResponse answer) {
+        ForwardedHeaders.copy(answer.headers(), response.headers());
+        response.setStatusCode(answer.statusCode());
+    }
+
+    private void answerWhole(HttpClientResponse answer, Buffer content) {
+        if (!isTooLate()) {
+            copyHead(answer);
+            exchange.frame(false);
+            response.end(content);
+        }
+    }
+
+    private void answerInPieces(HttpClientResponse answer, boolean chunked) {
+        copyHead(answer);
+        exchange.frame(chunked);
+        relay(answer, response);
+        if (follows) {
+            followers.add(this);
+            Runnable tellOwner =
+                    () -> NodeConnections.endOutput(answer.request().connection());
+            exchange.onInputEnd = tellOwner;
+            if (exchange.peer.intake.inputEnded) {
+                tellOwner.run();
+            }
+        }
+        answer.end().onComplete(ended -> {
+            followers.remove(this);
+            exchange.peer.intake.keepsEvents(0);
+            if (ended.failed()) {
+                exchange.peer.close();
+            } else if (!exchange.answered()) {
+                response.end();
+            }
+        });
+    }
+
+    private void tunnel(HttpClientResponse answer) {
+        NetSocket owner = answer.netSocket().pause();
+        copyHead(answer);
+        response.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE);
+        followers.add(this);
+        var unused = exchange.peer.channel.closeFuture().addListener(closed -> {
+            followers.remove(this);
+            owner.close();
+        });
+        owner.closeHandler(closed -> nodes.vertx.setTimer(LAST_FRAMES_MS, id -> cut()));
+        exchange.toTunnel(owner::write)
+                .onComplete(
+                        client -> {
+                            relay(client.exceptionHandler(failure -> cut()), owner);
+                            relay(owner.exceptionHandler(failure -> cut()), client);
+                            owner.endHandler(ended -> client.close()).resume();
+                        },
+                        failure -> cut());
+    }
+
+    /** Passes on what comes, as fast as it is taken. The bytes that wait meanwhile count as the client's. */
+    private void relay(ReadStream<Buffer> from, WriteStream<Buffer> to) {
+        from.handler(piece -> {
+            if (!exchange.peer.channel.isActive()) {
+                return;
+            }
+            to.write(piece);
+            if (to.writeQueueFull()) {
+                from.pause();
+                exchange.peer.intake.keepsEvents(READ_AHEAD_BYTES);
+                to.drainHandler(drained -> {
+                    exchange.peer.intake.keepsEvents(0);
+                    from.resume();
+                });
+            }
+        });
+    }
+}

@@ -1,0 +1,170 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.access.Right;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.ShardMap;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpMethod;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands before the routes of a node's edge. Requests for the node's own shards pass, and all others are forwarded to their owners. The first
+ * node checks {@code Host} and {@code Origin}, and the owner checks everything else. A request is never forwarded in a chain: a node that
+ * doesn't have the shard says so, and the first node tries again. Belongs to the edge's event loop.
+ */
+public final class Front {
+    /** Time in which a shard that has left may still finish its answers. */
+    private static final long LEFT_NS = 1_000_000_000;
+
+    /**
+     * Settings of a front.
+     *
+     * @param secret {@code cluster.secret}
+     * @param holdMs time for which a request waits while nobody serves its shard
+     * @param ownUrl address of this node for clients
+     * @param forNodes true if this edge listens for other nodes, and not for clients
+     */
+    public record Options(ShardMap shards, String secret, long holdMs, String ownUrl, boolean forNodes) {}
+
+    private final Options options;
+    private final ShardMap shards;
+    private final NodeConnections nodes;
+    private final ForwardedHeaders headers;
+    private final int bodyBytesMax;
+
+    /** Forwarded subscriptions. */
+    private final Set<ForwardedRequest> followers = new LinkedHashSet<>();
+
+    public Front(Vertx vertx, Options options, HttpOptions http, Clock clock) {
+        this.options = options;
+        shards = options.shards();
+        headers = new ForwardedHeaders(options.secret());
+        nodes = new NodeConnections(vertx, shards, headers, http.timeouts().idleMs(), clock);
+        bodyBytesMax = http.limits().bodyBytesMax();
+    }
+
+    /** Takes a request that this node can't answer alone. Returns false for those that the routes should have. */
+    public boolean takes(Exchange exchange) {
+        if (options.forNodes()) {
+            headers.accept(exchange);
+        }
+        if (exchange.target.path().equals("/v1/streams") && exchange.onlyReads()) {
+            return takesList(exchange);
+        }
+        StreamName stream = streamOrNull(exchange);
+        if (stream == null) {
+            return false;
+        }
+        int shard = ShardMap.shardOf(stream, shards.shards());
+        if (shards.isHere(shard)) {
+            exchange.response.headers().set(ForwardedHeaders.OWNER, options.ownUrl());
+            exchange.detour = new OwnRequest(exchange, shard);
+            return false;
+        }
+        if (exchange.onlyReads() || options.forNodes()) {
+            passOn(exchange, shard, Buffer.buffer());
+        } else {
+            // Strangers get no memory for a body.
+            var unused = exchange.permitted(Right.WRITE);
+            exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, shard, body));
+        }
+        return true;
+    }
+
+    /** The stream that a request is about. Any node can answer the other requests, and refuse bad ones. */
+    private static @Nullable StreamName streamOrNull(Exchange exchange) {
+        try {
+            return exchange.request.method().equals(HttpMethod.OPTIONS) ? null : exchange.target.stream();
+        } catch (Problem noStream) {
+            return null;
+        }
+    }
+
+    private boolean takesList(Exchange exchange) {
+        if (options.forNodes()) {
+            StreamList.nameOwnShards(exchange, shards);
+            return false;
+        }
+        new StreamList(exchange, shards, nodes).gather();
+        return true;
+    }
+
+    private void passOn(Exchange exchange, int shard, Buffer body) {
+        if (options.forNodes()) {
+            exchange.empty(ForwardedRequest.MISDIRECTED);
+        } else {
+            new ForwardedRequest(exchange, body, shard, nodes, followers, options.holdMs()).forward();
+        }
+    }
+
+    /** A request for a shard of this node. The shard may leave before the request is answered. */
+    private final class OwnRequest implements Exchange.Detour {
+        private final Exchange exchange;
+        private final int shard;
+
+        /** Time at which the shard was first missed; 0 if it is still here. */
+        private long leftNs;
+
+        OwnRequest(Exchange exchange, int shard) {
+            this.exchange = exchange;
+            this.shard = shard;
+        }
+
+        @Override
+        public boolean takes(ProblemJson refusal) {
+            Buffer body = exchange.onlyReads() ? Buffer.buffer() : exchange.body.kept();
+            boolean undone = exchange.onlyReads()
+                    || Problem.Stored.NO.text().equals(refusal.fields().get("stored"));
+            if (refusal.status() != 503 || !undone || body == null || shards.isHere(shard)) {
+                return false;
+            }
+            exchange.response.headers().remove(ForwardedHeaders.OWNER);
+            passOn(exchange, shard, body);
+            return true;
+        }
+
+        @Override
+        public void tick(long nowNs) {
+            if (leftNs == 0) {
+                // No shard has seen a request whose body still comes.
+                leftNs = shards.isHere(shard) || exchange.body.isUnderWay() ? 0 : nowNs | 1;
+            } else if (nowNs - leftNs >= LEFT_NS) {
+                exchange.body.release();
+                exchange.refuse(ForwardedRequest.brokenOff(shard));
+            }
+        }
+    }
+
+    /** Called with each tick of the edge. */
+    public void tick(long nowNs) {
+        List.copyOf(followers).forEach(follower -> follower.tick(nowNs));
+        nodes.leaveTheDead();
+    }
+
+    /** True while a subscription is forwarded. */
+    public boolean isBusy() {
+        return !followers.isEmpty();
+    }
+
+    /** Ends a forwarded subscription, so that a new connection has a place. False if there is none. */
+    public boolean makesRoom() {
+        Optional<ForwardedRequest> oldest = followers.stream().findFirst();
+        oldest.ifPresent(ForwardedRequest::cut);
+        return oldest.isPresent();
+    }
+
+    /** Ends all forwarded subscriptions. Their clients resume at another node. */
+    public void stop() {
+        List.copyOf(followers).forEach(ForwardedRequest::cut);
+    }
+}

@@ -1,0 +1,111 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.http.ShardMap;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.runtime.Clock;
+import io.netty.channel.Channel;
+import io.netty.channel.socket.DuplexChannel;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connections to the nodes of the cluster. Belongs to one event loop. */
+final class NodeConnections {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeConnections.class);
+
+    /** Largest piece of an answer that is passed on at once. */
+    static final int PIECE_BYTES = 32 << 10;
+
+    private static final int CONNECT_MS = 1_000;
+
+    /** More than are ever open to one node. The pool takes some bytes for each, open or not. */
+    private static final int CONNECTIONS_MAX = 65_536;
+
+    final Vertx vertx;
+    final ShardMap shards;
+    final Clock clock;
+    private final ForwardedHeaders headers;
+    private final HttpClient requests;
+
+    /** Client for answers that never end. A pool looks through all its connections for a free one, so these would slow down the others. */
+    private final HttpClient followers;
+
+    private final Map<String, Way> ways = new HashMap<>();
+
+    /** The address of a node, and the open connections to there. */
+    private record Way(RequestOptions address, Set<Channel> open) {}
+
+    /** @param idleMs time after which the nodes close an idle connection */
+    NodeConnections(Vertx vertx, ShardMap shards, ForwardedHeaders headers, long idleMs, Clock clock) {
+        this.vertx = vertx;
+        this.shards = shards;
+        this.headers = headers;
+        this.clock = clock;
+        HttpClientOptions options = new HttpClientOptions()
+                .setConnectTimeout(CONNECT_MS)
+                .setMaxChunkSize(PIECE_BYTES)
+                // Half of the nodes' time, so that no request meets a connection that is just being closed.
+                .setKeepAliveTimeout((int) Math.max(1, idleMs / 2_000));
+        PoolOptions pool = new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX);
+        requests = vertx.createHttpClient(options, pool);
+        followers = vertx.createHttpClient(new HttpClientOptions(options).setReceiveBufferSize(PIECE_BYTES), pool);
+    }
+
+    /** Makes a client's request ready to be sent to a node. If this fails, nothing was sent. */
+    Future<HttpClientRequest> prepare(Exchange exchange, String url, boolean follows) {
+        Way way = ways.computeIfAbsent(url, to -> new Way(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
+        return (follows ? followers : requests).request(way.address).andThen((onward, failure) -> {
+            if (failure != null) {
+                shards.refused(url);
+                return;
+            }
+            note(way, onward.connection());
+            onward.setMethod(exchange.request.method())
+                    .setURI(exchange.target.inAscii())
+                    .exceptionHandler(NodeConnections::broke);
+            headers.write(exchange, onward.headers());
+        });
+    }
+
+    private static void note(Way way, HttpConnection connection) {
+        Channel channel = ((ConnectionBase) connection).channel();
+        if (way.open.add(channel)) {
+            var unused = channel.closeFuture().addListener(closed -> way.open.remove(channel));
+            connection.exceptionHandler(NodeConnections::broke);
+        }
+    }
+
+    /** Closes the sending side of a connection. The answer still comes. */
+    static void endOutput(HttpConnection connection) {
+        var unused = ((DuplexChannel) ((ConnectionBase) connection).channel()).shutdownOutput();
+    }
+
+    static void broke(Throwable failure) {
+        LOG.debug("a connection to another node broke", failure);
+    }
+
+    /** Cuts the connections to dead nodes. Such a node may only be paused, and then nobody gets an answer from there. */
+    void leaveTheDead() {
+        ways.forEach((url, way) -> {
+            if (!way.open.isEmpty() && shards.isDead(url)) {
+                for (Channel channel : List.copyOf(way.open)) {
+                    // Vert.x would first wait until the node has taken everything.
+                    var unused = channel.pipeline().firstContext().close();
+                }
+            }
+        });
+    }
+}

@@ -1,0 +1,326 @@
+package dev.tidemark.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.access.Rights;
+import dev.tidemark.access.TokensFile;
+import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationLoader;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.WebSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two real nodes in this JVM, with TLS, tokens and two event loops each. Names that end in "a" and "b" belong to different shards. */
+class TwoNodesIT {
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
+
+    @TempDir
+    static Path dir;
+
+    private static RedisProcess redis;
+    private static HttpClient client;
+    private static String token;
+    private static Server first;
+    private static volatile Server second;
+
+    /** The node that a load balancer would use besides the first. */
+    private volatile Server other = second;
+
+    private volatile boolean running = true;
+
+    @BeforeAll
+    static void start() throws Exception {
+        redis = RedisProcess.start();
+        SelfSigned.certificate(dir, "node");
+        client = SelfSigned.client();
+        token = new TokensFile(dir.resolve("tokens.yaml"))
+                .create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
+        first = node("first", Map.of());
+        join();
+    }
+
+    @AfterAll
+    static void stop() {
+        Stream.of(second, first).filter(node -> node != null).forEach(Server::stop);
+        redis.close();
+    }
+
+    private static Server node(String name, Map<String, String> changed) throws IOException {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("TIDEMARK_DATA", dir.resolve(name).toString());
+        settings.put("TIDEMARK_KEEPERS", "2");
+        settings.put("TIDEMARK_HTTP_PORT", "0");
+        settings.put("TIDEMARK_HTTP_TLS_CERTIFICATE", dir.resolve("cert.pem").toString());
+        settings.put("TIDEMARK_HTTP_TLS_KEY", dir.resolve("key.pem").toString());
+        settings.put("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
+        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
+        settings.put("TIDEMARK_REDIS_ALLOW_VOLATILE", "true");
+        settings.put(
+                "TIDEMARK_TIER_URL",
+                Files.createDirectories(dir.resolve("tier")).toUri().toString());
+        settings.put("TIDEMARK_CLUSTER_NAME", "two");
+        settings.put("TIDEMARK_CLUSTER_NODE", name);
+        settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
+        settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
+        settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + RedisProcess.freePort());
+        settings.putAll(changed);
+        return Server.start(ConfigurationLoader.load(null, settings, Map.of(), Configuration.Start.NORMAL));
+    }
+
+    private static void join() throws Exception {
+        second = node("second", Map.of());
+        for (int looks = 0; !send(200, to(second, "/metrics")).contains("\ntidemark_cluster_shards 1"); looks++) {
+            assertTrue(looks < 200, "the second node gets no shard");
+            Waiting.ms(100);
+        }
+    }
+
+    private static HttpRequest.Builder to(Server node, String path) {
+        return HttpRequest.newBuilder(URI.create(node.url() + path))
+                .timeout(Duration.ofSeconds(15))
+                .header("Authorization", "Bearer " + token);
+    }
+
+    private static HttpRequest.Builder append(Server node, String stream, String lines) {
+        return to(node, "/v1/streams/" + stream + "/events")
+                .header("Content-Type", "application/x-ndjson")
+                .POST(BodyPublishers.ofString(lines));
+    }
+
+    private static String send(int status, HttpRequest.Builder request) throws Exception {
+        HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString());
+        assertEquals(status, answer.statusCode(), () -> answer + " " + answer.body());
+        return answer.body();
+    }
+
+    @Test
+    void largeBodiesPassBothWays() throws Exception {
+        String lines = ("\"" + "x".repeat(2_045) + "\"\n").repeat(8_192);
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+            gzip.write("1\n2".getBytes(StandardCharsets.UTF_8));
+        }
+        String owner = client.send(append(first, "large", "1").build(), BodyHandlers.discarding())
+                .headers()
+                .firstValue("Tidemark-Owner")
+                .orElseThrow();
+        assertTrue(List.of(first.url(), second.url()).contains(owner), owner);
+        Server node = owner.equals(first.url()) ? second : first;
+        send(201, append(node, "large", lines).expectContinue(true));
+        send(
+                201,
+                append(node, "large", "")
+                        .header("Content-Encoding", "gzip")
+                        .POST(BodyPublishers.ofByteArray(packed.toByteArray())));
+        send(413, append(node, "large", "\"" + "x".repeat(2 << 20) + "\""));
+        String read = send(200, to(node, "/v1/streams/large/events").header("Accept", "application/x-ndjson"));
+        assertTrue(read.length() > lines.length() && read.endsWith("\"complete\":true}\n"));
+        send(204, to(node, "/v1/streams/large").DELETE());
+    }
+
+    @Test
+    void tokensCountAtEveryNode() throws Exception {
+        for (Server node : List.of(first, second)) {
+            send(201, append(node, "%C3%A4%2F%62", "1"));
+            send(401, append(node, "a", "1").setHeader("Authorization", "Bearer wrong"));
+            send(401, to(node, "/v1/streams/a/tail").setHeader("Authorization", "Bearer wrong"));
+            send(401, to(node, "/v1/streams").setHeader("Authorization", "Bearer wrong"));
+            assertTrue(firstMessage(node, token).contains("\"hello\""));
+            assertTrue(firstMessage(node, "wrong").contains("\"status\":401"));
+        }
+    }
+
+    private static String firstMessage(Server node, String shown) throws Exception {
+        CompletableFuture<String> message = new CompletableFuture<>();
+        WebSocket socket = client.newWebSocketBuilder()
+                .subprotocols("tidemark.v1", "bearer." + shown)
+                .header("Origin", node.url())
+                .buildAsync(
+                        URI.create(node.url().replace("https", "wss") + "/v1/streams/%c3%a4%2fb/subscribe"),
+                        new WebSocket.Listener() {
+                            @Override
+                            public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+                                message.complete(text.toString());
+                                return message;
+                            }
+                        })
+                .get(10, TimeUnit.SECONDS);
+        try {
+            return message.get(10, TimeUnit.SECONDS);
+        } finally {
+            socket.abort();
+        }
+    }
+
+    @Test
+    void theListHasTheStreamsOfAllShards() throws Exception {
+        List<String> created = List.of("list-0", "list-1", "list-2", "list-3", "list-4");
+        for (String name : created) {
+            send(201, append(first, name, "1"));
+        }
+        List<String> names = new ArrayList<>();
+        for (String after = "list-"; after != null; ) {
+            JsonObject page =
+                    new JsonObject(send(200, to(second, "/v1/streams?contains=LIST-&limit=2&after=" + after)));
+            assertNull(page.getBoolean("complete"));
+            page.getJsonArray("streams").forEach(stream -> names.add(((JsonObject) stream).getString("stream")));
+            after = page.getString("next");
+        }
+        assertEquals(created, names);
+        send(400, to(first, "/v1/streams?limit=0"));
+    }
+
+    @Test
+    void aNodeTellsHowItsShardsAre() throws Exception {
+        JsonObject ready = new JsonObject(send(200, to(first, "/health/ready")));
+        assertTrue(ready.getJsonObject("checks").fieldNames().containsAll(List.of("redis", "cluster")));
+        String metrics = send(200, to(first, "/metrics"));
+        assertTrue(metrics.contains("tidemark_streams{shard=\""), metrics);
+        send(200, to(first, "/health/live"));
+        send(200, to(first, "/console/app.js"));
+        assertTrue(send(200, to(first, "/").header("Accept", "text/html")).contains("<html"));
+    }
+
+    @Test
+    void aRefusedStartNamesTheSetting() {
+        assertRefused("cluster.secret", Map.of("TIDEMARK_CLUSTER_SECRET", "none"));
+        assertRefused("cluster.url", Map.of("TIDEMARK_CLUSTER_LISTEN", "0.0.0.0:1"));
+        assertRefused("cluster.shards", Map.of("TIDEMARK_CLUSTER_SHARDS", "3"));
+        assertRefused("cluster.listen", Map.of("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + redis.port()));
+    }
+
+    private static void assertRefused(String setting, Map<String, String> changed) {
+        String message = assertThrows(
+                        RuntimeException.class, () -> node("third", changed).stop())
+                .getMessage();
+        assertTrue(message.contains(setting), message);
+    }
+
+    @Test
+    void clientsNoticeNothingWhileANodeStopsAndJoins() throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<Future<Integer>> clients = new ArrayList<>();
+            for (String stream : List.of("one-a", "one-b", "two-a", "two-b")) {
+                send(201, append(first, stream, "0"));
+                clients.add(threads.submit(() -> write(stream)));
+                clients.add(threads.submit(() -> follow(stream)));
+                clients.add(threads.submit(() -> read(stream)));
+            }
+            for (int round = 0; round < ROUNDS; round++) {
+                Waiting.ms(300);
+                Future<?> stopped = threads.submit(second::stop);
+                Waiting.ms(500);
+                other = first;
+                stopped.get();
+                assertEquals(2, send(200, to(first, "/metrics")).split("# TYPE tidemark_streams ", -1).length);
+                join();
+                other = second;
+            }
+            running = false;
+            for (int i = 0; i < clients.size(); i += 3) {
+                assertEquals(
+                        clients.get(i).get(20, TimeUnit.SECONDS),
+                        clients.get(i + 1).get(20, TimeUnit.SECONDS));
+                assertTrue(clients.get(i + 2).get(20, TimeUnit.SECONDS) > 0);
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private Server nodeFor(String stream) {
+        return stream.startsWith("one") ? first : other;
+    }
+
+    /** Appends 1, 2, 3 and so on, and -1 at the end. */
+    private int write(String stream) throws Exception {
+        int next = 1;
+        while (running) {
+            try {
+                send(201, append(nodeFor(stream), stream, Integer.toString(next)));
+                next++;
+            } catch (ConnectException stopped) {
+                Waiting.ms(20);
+            }
+        }
+        send(201, append(first, stream, "-1"));
+        return next;
+    }
+
+    private int read(String stream) throws Exception {
+        int reads = 0;
+        while (running) {
+            try {
+                String path = "/v1/streams/" + stream + (reads++ % 2 == 0 ? "/tail" : "/events?limit=20");
+                String body = send(200, to(nodeFor(stream), path));
+                assertTrue(new JsonObject(body).getJsonArray("events").size() > 0, body);
+            } catch (ConnectException stopped) {
+                Waiting.ms(20);
+            }
+        }
+        return reads;
+    }
+
+    /** Resumes as a browser does, until -1 comes. */
+    private int follow(String stream) throws InterruptedException {
+        int next = 0;
+        String cursor = "earliest";
+        while (true) {
+            HttpRequest request = to(nodeFor(stream), "/v1/streams/" + stream + "/events?after=" + cursor)
+                    .header("Accept", "text/event-stream")
+                    .build();
+            try {
+                HttpResponse<Stream<String>> answer = client.send(request, BodyHandlers.ofLines());
+                try (Stream<String> lines = answer.body()) {
+                    assertEquals(200, answer.statusCode(), () -> lines.toList().toString());
+                    for (var events = lines.filter(line -> line.contains("\"data\":"))
+                                    .iterator();
+                            events.hasNext(); ) {
+                        JsonObject event = new JsonObject(events.next().substring("data: ".length()));
+                        if (event.getInteger("data") < 0) {
+                            return next;
+                        }
+                        assertEquals(next++, event.getInteger("data"));
+                        cursor = event.getString("cursor");
+                    }
+                }
+            } catch (IOException | UncheckedIOException cut) {
+                Waiting.ms(20);
+            }
+        }
+    }
+}
