@@ -30,8 +30,8 @@ final class HostedShards {
     private static final long FLUSHED_MS = 5_000;
     /** Pause after a preparation that failed. */
     private static final long PREPARE_AGAIN_MS = 1_000;
-    /** Time after which a start or stop counts as stuck. Other nodes needn't wait for it any longer. */
-    private static final long STUCK_MS = 30_000;
+    /** Time after which a start or stop counts as stuck. Long enough for the start of a shard with thousands of streams. */
+    private static final long STUCK_MS = 300_000;
 
     private final ShardHost host;
     private final EventLoop loop;

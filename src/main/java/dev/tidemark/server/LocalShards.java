@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
-    private static final int START_SECONDS_MAX = 60;
+    private static final int START_SECONDS_MAX = 300;
     private static final int FLUSH_SECONDS_MAX = 3;
 
     private final Vertx vertx;

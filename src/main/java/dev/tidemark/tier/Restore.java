@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
@@ -41,7 +41,7 @@ public final class Restore {
     private final Set<Backed> written = new HashSet<>();
 
     /** The records that were read so far. An object never changes. */
-    private final Map<ObjectStore.Stored, StreamRecord> stored = new HashMap<>();
+    private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
 
     /**
      * A stream that was written.
@@ -110,12 +110,13 @@ public final class Restore {
         for (Backed stream : streams) {
             records.create(stream.record());
         }
-        AtomicLong foldMs = new AtomicLong();
+        ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
-            for (Backed stream : streams) {
-                report.accept(
-                        rebuild(new ArchiveRebuild(archives, stream.record(), stream.needed(), foldMs::set), stream));
-            }
+            SideBySide.run(
+                    streams,
+                    stream -> rebuild(
+                            new ArchiveRebuild(archives, stream.record(), stream.needed(), foldMs::set), stream),
+                    report);
         }
         written.addAll(streams);
         return all.size();
@@ -154,6 +155,12 @@ public final class Restore {
                 pruned.merge(owner.folder(), StreamObjects.prunedThrough(object.name()), Position::max);
             }
         }
+        SideBySide.run(
+                records.values().stream()
+                        .filter(object -> !stored.containsKey(object))
+                        .toList(),
+                this::record,
+                read -> {});
         Map<StreamName, Backed> newest = new TreeMap<>();
         for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
             StreamRecord record = present.apply(record(entry.getValue()));

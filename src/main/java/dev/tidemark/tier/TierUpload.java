@@ -156,6 +156,9 @@ public final class TierUpload {
             objects.load();
             lookAtOwner();
             Collection<Source> present = sources.get();
+            if (streams.isEmpty()) {
+                SideBySide.run(present, this::learnStart, learnt -> {});
+            }
             for (Source source : present) {
                 look(source);
             }
@@ -190,6 +193,19 @@ public final class TierUpload {
     }
 
     // ---- what is due
+
+    /** Does the slow part of the first {@link #look} at a stream. Any thread. */
+    private Source learnStart(Source source) throws IOException {
+        try {
+            ArchiveReader archive = source.archive().get();
+            archive.open();
+            objects.learnStart(source.id(), archive, filesLeave);
+            figures.asks(true);
+        } catch (RuntimeException e) {
+            LOG.debug("{} is left to its first look: {}", source.id(), e.getMessage());
+        }
+        return source;
+    }
 
     private void look(Source source) throws IOException {
         Progress stream = streams.computeIfAbsent(source.id(), id -> new Progress(source));

@@ -99,7 +99,7 @@ class NodeTest {
         start(2);
         Node leaving = cluster.nodes.get(0).node;
         Future<Void> left = leaving.leave();
-        cluster.pass(3_000);
+        cluster.pass(4_000);
         assertTrue(left.succeeded());
         for (int shard = 0; shard < leaving.shards(); shard++) {
             assertNotNull(leaving.url(shard));

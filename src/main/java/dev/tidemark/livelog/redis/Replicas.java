@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
     private static final long MISSING_MS = 3_000;
+    /** Time that replicas still get to follow a new primary. Clients have already waited for the failover then. */
+    private static final long FOLLOW_MS = 1_000;
     /** Time that distant replicas get before Redis tells how many there are. */
     private static final long ANSWER_MS = 500;
 
@@ -28,6 +30,8 @@ public final class Replicas {
 
     /** Number at the last count; negative before the first. */
     private volatile int counted = -1;
+
+    private volatile long countedNs;
 
     Replicas(RedisSettings.Safety safety, Clock clock) {
         this.wanted = safety.replicas();
@@ -56,11 +60,21 @@ public final class Replicas {
         if (enough) {
             lackingSinceNs = null;
         } else if (lackingSinceNs == null) {
-            // Replicas that were missing from the start aren't about to come back.
-            lackingSinceNs = clock.monotonicNs() - (counted < 0 ? TimeUnit.MILLISECONDS.toNanos(MISSING_MS) : 0);
+            lackingSinceNs = clock.monotonicNs() - TimeUnit.MILLISECONDS.toNanos(lackedMs());
         }
         counted = replicas;
+        countedNs = clock.monotonicNs();
         return enough;
+    }
+
+    /** Time for which replicas that are found lacking now have lacked already. */
+    private long lackedMs() {
+        if (counted < 0) {
+            // Replicas that were missing from the start aren't about to come back.
+            return MISSING_MS;
+        }
+        boolean wasAway = clock.monotonicNs() - countedNs >= TimeUnit.MILLISECONDS.toNanos(MISSING_MS);
+        return wasAway ? MISSING_MS - FOLLOW_MS : 0;
     }
 
     /** True if a replica had everything at the last count. Then the loss of one Redis loses nothing. */
