@@ -75,6 +75,11 @@ final class StreamsCommand implements Runnable {
             byte[] answer = call(client, "GET", query, "streams");
             try {
                 JsonFields page = JsonFields.of(answer);
+                if (page.has("missing_shards")) {
+                    // A backup would take the missing streams for deleted.
+                    throw CommandFailure.refused(
+                            "the list of streams isn't complete, because a part of the cluster has no node now; try again");
+                }
                 byte[] streams = page.raw("streams");
                 for (byte[] stream : streams == null ? List.<byte[]>of() : JsonFields.elements(streams)) {
                     all.add(JsonFields.of(stream));

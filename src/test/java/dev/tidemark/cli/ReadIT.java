@@ -283,6 +283,14 @@ class ReadIT {
                 """, run.out());
     }
 
+    @Test
+    void aListThatLacksShardsIsNoList() {
+        server.answer(request ->
+                Answer.json(200, "{\"streams\":[],\"next\":null,\"complete\":false,\"missing_shards\":[3]}"));
+        assertEquals(1, run.at(server, "streams"));
+        assertTrue(run.err().contains("isn't complete"), run::err);
+    }
+
     private static String listed(String name, Generation generation, long nowMs) {
         return new JsonObject()
                 .put("stream", name)

@@ -380,7 +380,11 @@ public final class CheckRules {
             return;
         }
         if (isPruned) {
-            tell(Kind.NOTE, file.cycle(), waypoint.key(), "is the oldest that is kept; pruned are " + upTo);
+            tell(
+                    Kind.NOTE,
+                    file.cycle(),
+                    waypoint.key(),
+                    "is the oldest on this disk; pruned, or only in object storage, are " + upTo);
         } else if (expected == RollFiles.NONE) {
             String what = "is the oldest; before it there were " + upTo + " in files that are gone";
             tell(Kind.MISSING, file.cycle(), waypoint.key(), what);

@@ -47,14 +47,15 @@ final class StreamList {
         beganNs = nodes.clock.monotonicNs();
     }
 
-    /** Tells the node that asks which shards this node's page is about. */
+    /** Tells the node that asks which shards this node's page is about: those that were here both before and after it was made. */
     static void nameOwnShards(Exchange exchange, ShardMap shards) {
-        exchange.response.putHeader(
+        List<Integer> before = IntStream.range(0, shards.shards())
+                .filter(shards::isHere)
+                .boxed()
+                .toList();
+        exchange.response.headersEndHandler(made -> exchange.response.putHeader(
                 SHARDS,
-                IntStream.range(0, shards.shards())
-                        .filter(shards::isHere)
-                        .mapToObj(Integer::toString)
-                        .collect(Collectors.joining(",")));
+                before.stream().filter(shards::isHere).map(String::valueOf).collect(Collectors.joining(","))));
     }
 
     void gather() {
