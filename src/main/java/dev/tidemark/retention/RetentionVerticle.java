@@ -25,6 +25,8 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     private static final long BEAT_MS = 100;
     /** The beat while nothing changes and no time comes, so that an idle server is woken seldom. New work is seen that much later. */
     private static final long BEAT_MS_IDLE = 250;
+    /** The beat if trims wait for the tier. A live log is far above its window then anyway, and each trim is a write to Redis. */
+    private static final long BEAT_MS_TIER = 500;
     /** Interval at which Redis is asked how full it is. */
     private static final long MEMORY_LOOK_MS = 500;
     /** The same while Redis has no limit, and so is never full. */
@@ -82,9 +84,16 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             try {
                 idle = !round.run(streams.takeChanged());
             } finally {
-                beatIn(idle ? BEAT_MS_IDLE : BEAT_MS);
+                beatIn(beatMs(idle));
             }
         });
+    }
+
+    private long beatMs(boolean idle) {
+        if (!trimmable.equals(SafeMark.NOT_NEEDED) && !foldsAtOnce.getAsBoolean()) {
+            return BEAT_MS_TIER;
+        }
+        return idle ? BEAT_MS_IDLE : BEAT_MS;
     }
 
     private void lookAtMemory() {

@@ -31,6 +31,9 @@ final class LocalShards implements ShardHost {
     private static final int START_SECONDS_MAX = 300;
     private static final int FLUSH_SECONDS_MAX = 3;
 
+    /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
+    private static final long REST_MS = 300;
+
     private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
@@ -99,8 +102,9 @@ final class LocalShards implements ShardHost {
 
     @Override
     public Future<Void> flush(int number) {
-        return Objects.requireNonNull(shards.get(number))
-                .call(Lifecycle::flush)
+        Shard shard = Objects.requireNonNull(shards.get(number));
+        return vertx.timer(REST_MS)
+                .compose(rested -> shard.call(Lifecycle::flush))
                 .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
     }
 

@@ -6,13 +6,18 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.ClientWebSocket;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.RequestOptions;
+import io.vertx.core.http.WebSocketClient;
+import io.vertx.core.http.WebSocketConnectOptions;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Starts, uses and stops a shard's server that nobody needs, some times, before a node joins its cluster. Each one takes over from the one
@@ -30,6 +35,7 @@ final class ShardRehearsal {
     private final String name;
     private final Clock clock;
     private final HttpClient client;
+    private final WebSocketClient sockets;
 
     /** @param name known to this data directory alone */
     ShardRehearsal(Vertx vertx, Configuration configuration, String name, Clock clock) {
@@ -38,12 +44,14 @@ final class ShardRehearsal {
         this.name = name;
         this.clock = clock;
         client = vertx.createHttpClient();
+        sockets = vertx.createWebSocketClient();
     }
 
     /** Fails if a server can't be started, and so no shard could. */
     Future<Void> run() {
         return runFrom(1)
                 .eventually(client::close)
+                .eventually(sockets::close)
                 .compose(used -> vertx.executeBlocking(() -> {
                     Disk.deleteTree(configuration.get(ConfigurationKey.DATA).resolve("rehearsal"));
                     return null;
@@ -62,10 +70,27 @@ final class ShardRehearsal {
     private Future<Void> use(Lifecycle server, boolean last) {
         return send(server, HttpMethod.POST, STREAM + "/events", EVENTS)
                 .compose(stored -> send(server, HttpMethod.GET, STREAM + "/tail", ""))
+                .compose(read -> subscribe(server))
                 .compose(read -> parts(server).retention.foldNow(NAME))
                 .compose(read -> send(server, HttpMethod.GET, STREAM + "/events", ""))
                 .compose(read ->
                         last ? remove(server) : tier(server).finish(UPLOAD_MS).mapEmpty());
+    }
+
+    /** Subscribers come back in the first moments of a take-over. */
+    private Future<Void> subscribe(Lifecycle server) {
+        Promise<Void> caughtUp = Promise.promise();
+        ClientWebSocket socket = sockets.webSocket().textMessageHandler(text -> {
+            if (text.contains("caught_up")) {
+                caughtUp.tryComplete();
+            }
+        });
+        return socket.connect(new WebSocketConnectOptions()
+                        .setAbsoluteURI(server.url().replace("http", "ws") + STREAM + "/subscribe?tail=100&batch=true")
+                        .addHeader(
+                                "Authorization", "Bearer " + parts(server).found.access().ownToken))
+                .compose(open -> caughtUp.future().timeout(1, TimeUnit.SECONDS).eventually(open::close))
+                .otherwiseEmpty();
     }
 
     private Future<Void> remove(Lifecycle server) {

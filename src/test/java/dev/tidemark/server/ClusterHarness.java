@@ -18,6 +18,8 @@ final class ClusterHarness implements AutoCloseable {
     private static final int STREAMS = 12;
     private static final int PAUSE_MS = 6_000;
     private static final int TIER_AWAY_MS = 5_000;
+    /** Load before an ordered stop. A node that the last round has started still compiles at first, on the processors of all nodes. */
+    private static final int STEADY_MS = 3_000;
 
     /** Delay of a timer that tells that the machine stood still. */
     private static final int STALLED_MS = 500;
@@ -113,7 +115,10 @@ final class ClusterHarness implements AutoCloseable {
                 NodeNetwork.cut(node.place());
                 Thread.sleep(PAUSE_MS);
             }
-            case NODE_STOPPED -> cluster.stop(node, ledger);
+            case NODE_STOPPED -> {
+                Thread.sleep(STEADY_MS);
+                cluster.stop(node, ledger);
+            }
             case REDIS_KILLED ->
                 cluster.killRedis(streams.get(random.nextInt(STREAMS)).name());
             case TIER_AWAY -> {

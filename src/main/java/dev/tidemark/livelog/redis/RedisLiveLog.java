@@ -50,6 +50,8 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     private static final long RELEASE_MS = 500;
     /** Time after a failed attempt to connect, in which calls fail with the same error. */
     private static final long RETRY_AFTER_MS = 100;
+    /** Time after the claim in which the primary isn't looked up again. A start makes several connections, and clients may wait for it. */
+    private static final long SAME_PRIMARY_NS = 500_000_000;
 
     /** Times of all commands, from the call to Redis's answer. */
     public final DurationHistogram commandTimes = new DurationHistogram();
@@ -70,6 +72,11 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     private volatile long heardNs;
 
     private volatile boolean closed;
+
+    /** The server on which the prefix was claimed. */
+    private volatile @Nullable Primary first;
+
+    private record Primary(RedisSettings settings, long seenNs) {}
 
     /** Makes the live log without connecting yet. */
     public RedisLiveLog(Vertx vertx, RedisSettings settings, PrefixOwner owner, Clock clock) {
@@ -100,7 +107,10 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                                 return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
                             }
                             Future<Void> claimed = takePrefix ? owner.take(link) : owner.check(link);
-                            return claimed.map(ours -> facts);
+                            return claimed.map(ours -> {
+                                first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
+                                return facts;
+                            });
                         }))
                 .onSuccess(claimed -> {
                     heardNs = clock.monotonicNs();
@@ -157,7 +167,10 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** Makes a connection that may be used, because the prefix is ours. */
     private <T> Future<T> connect(int timeoutMs, Runnable onClosed, Function<RedisLink, Future<T>> use) {
-        return RedisLink.connect(vertx, settings, timeoutMs, clock, onClosed).compose(link -> {
+        Primary seen = first;
+        RedisSettings way =
+                seen != null && clock.monotonicNs() - seen.seenNs < SAME_PRIMARY_NS ? seen.settings : settings;
+        return RedisLink.connect(vertx, way, timeoutMs, clock, onClosed).compose(link -> {
             link.replicate(replicas);
             link.measure(commandTimes);
             return owner.check(link).compose(ours -> use.apply(link)).onFailure(unfit -> link.close());
