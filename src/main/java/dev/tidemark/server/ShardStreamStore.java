@@ -86,7 +86,7 @@ final class ShardStreamStore implements StreamStore {
         return write.get().recover(failure -> {
             Kind kind = failure instanceof LiveLogException typed ? typed.kind() : Kind.UNKNOWN;
             boolean unknown = inDoubt || !kind.notExecuted();
-            if (unknown && kind.retryable() && !liveLog.isClosed()) {
+            if (unknown && kind.retryable() && !liveLog.isClosed() && !liveLog.isFenced()) {
                 return vertx.timer(RETRY_MS).compose(passed -> written(write, true));
             }
             return Future.failedFuture(Problem.unavailable(

@@ -22,7 +22,7 @@ class ClusterIT {
     private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
     private static final String ONLY = System.getProperty("tidemark.fault", "");
 
-    /** Rounds on one cluster; then the next begins, with the other kind of Redis. */
+    /** Rounds on one cluster, unless one goes wrong; then the next begins, with the other kind of Redis. */
     private static final int CLUSTER_ROUNDS = 16;
 
     /** Far above what a cluster needs: the machine may be busy with other work. */
@@ -57,7 +57,7 @@ class ClusterIT {
     private void run() throws Exception {
         boolean namespaces = ROUNDS > 0 && NodeNetwork.hasNamespaces();
         Deque<ClusterFault> faults = new ArrayDeque<>(ROUNDS > 0 ? drawn(namespaces) : SHORT_RUN);
-        for (int cluster = 0; !faults.isEmpty() && rounds.isClean(); cluster++) {
+        for (int cluster = 0; !faults.isEmpty(); cluster++) {
             NodeNetwork network = namespaces ? NodeNetwork.ofNamespaces() : NodeNetwork.ofLoopback();
             ClusterRedis redis = cluster % 2 == 0
                     ? new ClusterRedis.WithSentinel(network.host())
@@ -65,9 +65,11 @@ class ClusterIT {
             try (ClusterHarness harness =
                     new ClusterHarness(dir.resolve("cluster-" + cluster), network, redis, SEED + cluster)) {
                 harness.start();
-                for (int i = 0; i < CLUSTER_ROUNDS && !faults.isEmpty() && rounds.isClean(); i++) {
+                boolean clean = true;
+                for (int i = 0; i < CLUSTER_ROUNDS && !faults.isEmpty() && clean; i++) {
                     ClusterRounds.Round round = harness.round(faults.remove());
                     rounds.add(round);
+                    clean = round.ledger().isClean();
                     if (round.stalled() && ROUNDS > 0 && rounds.stalled() <= STALLED_MAX) {
                         faults.addFirst(round.fault());
                     }

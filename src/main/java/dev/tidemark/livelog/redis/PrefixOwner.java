@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Makes sure that only one process uses the Redis prefix. Two processes must not append, fold and trim the same streams, so
@@ -186,7 +187,10 @@ public final class PrefixOwner {
         elsewhere = !ours && found.exists() && claim.get() > 0;
         if (isChosen() && (isFenced() || (!ours && found.exists()))) {
             taken = Objects.requireNonNullElse(taken, found.where);
-            return refused(link, "was taken from this server by the one on " + taken);
+            // That is normal in a cluster, and the next owner can do what was asked.
+            return link.context()
+                    .failedFuture(new LiveLogException(
+                            Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken));
         }
         if (ours) {
             return settle(found, link);
@@ -321,10 +325,11 @@ public final class PrefixOwner {
             if (isChosen()) {
                 taken = now.where;
             }
-            LOG.error(
-                    "the Redis prefix '{}' was taken by the server on {}",
-                    link.keys().prefix(),
-                    now.where);
+            LOG.atLevel(isChosen() ? Level.WARN : Level.ERROR)
+                    .log(
+                            "the Redis prefix '{}' was taken by the server on {}",
+                            link.keys().prefix(),
+                            now.where);
             links.forEach(open -> end(open, "the prefix was taken"));
             return link.context().succeededFuture();
         });
