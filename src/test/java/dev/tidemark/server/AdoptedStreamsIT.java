@@ -131,6 +131,8 @@ class AdoptedStreamsIT {
             assertEquals(50, shown.getInteger("trimmed_before"));
             String health = adoptedHealth(api);
             assertTrue(health.contains("orders: 500 entries were lost since the start of the server"), health);
+            // This server is killed, and the next one has only the archive.
+            assertEquals(200, api.fold("orders").status());
         }
         try (ServerProcess server = ServerProcess.start(dir, Map.of())) {
             Api api = server.api();
