@@ -14,5 +14,12 @@ public interface TrimBounds {
      * @param keepBytes payload bytes of newest events to keep; {@link Long#MAX_VALUE} for no bound
      * @param keepFrom position below which entries should go; {@link Position#ZERO} for no bound
      */
-    record Bounds(long keepEvents, long keepBytes, Position keepFrom) {}
+    record Bounds(long keepEvents, long keepBytes, Position keepFrom) {
+        private static final int STEPS = 64;
+
+        /** Number of events by which a live log may be too long, where an exact trim would cost much more. */
+        public long slackEvents() {
+            return keepEvents / STEPS;
+        }
+    }
 }

@@ -132,11 +132,14 @@ final class TrimWindow {
                 });
     }
 
-    /** Reads the oldest page of events that are folded and still live; true if there were any. */
+    /**
+     * Reads the oldest page of events that are folded and still live, unless a span ends near them; true if there were any. The spans of a
+     * long live log are wider than a page, so without the slack every event would be read again before its trim.
+     */
     private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
         long oldest = fold.spans.oldestOrdinal();
-        boolean unknown = oldest == 0 || oldest > fold.liveFloorOrdinal + PAGE;
+        boolean unknown = oldest == 0 || oldest > fold.liveFloorOrdinal + Math.max(PAGE, wanted.slackEvents());
         if (!unknown || gone <= fold.liveFloorOrdinal || fold.liveFloorOrdinal >= fold.archivedOrdinal) {
             return Future.succeededFuture(false);
         }

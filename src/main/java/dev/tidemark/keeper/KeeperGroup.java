@@ -1,6 +1,5 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;

@@ -130,7 +130,9 @@ final class RetentionBeat {
         }
         TrimBounds.Bounds wanted = bounds.of(stream.settings(), clock.wallMs());
         long gone = Math.min(memory.lastOrdinal() - wanted.keepEvents(), status.archivedOrdinal());
-        boolean tooMany = gone > status.liveFloorOrdinal();
+        // A live log whose trims wait for the tier is above its window most of the time anyway.
+        long slack = safe.of(stream.id()).equals(Position.MAX) ? 0 : wanted.slackEvents();
+        boolean tooMany = gone > status.liveFloorOrdinal() + slack;
         Position firstLive = status.firstLive();
         boolean tooOld = !firstLive.equals(Position.ZERO)
                 && firstLive.isBefore(wanted.keepFrom())

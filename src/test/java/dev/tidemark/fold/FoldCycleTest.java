@@ -292,6 +292,20 @@ class FoldCycleTest {
     }
 
     @Test
+    void aLongLiveLogIsTrimmedWithoutReadingItAgain() {
+        FoldWorld large = new FoldWorld(Map.of(Setting.LIVE_MAX_EVENTS, 160_000L, Setting.TAIL_CAPACITY, 5L));
+        int folds = 40;
+        for (int i = 0; i < folds; i++) {
+            succeeded(large.keeper.append(5_000));
+            large.sealAndRun();
+        }
+        int live = large.keeper.live().size();
+        assertTrue(live >= 160_000 && live <= 162_500, live + " events are live");
+        int ranges = large.keeper.liveLog.executed(Command.RANGE);
+        assertTrue(ranges <= 12, ranges + " ranges were read: more than one for each trim, and those of the opening");
+    }
+
+    @Test
     @Tag("R27")
     void aBacklogMeetsItsBoundAfterARestart() {
         FoldWorld backlog = new FoldWorld(Map.of(Setting.LIVE_MAX_EVENTS, 10L, Setting.TAIL_CAPACITY, 5L));

@@ -116,6 +116,18 @@ class RetentionBeatTest {
     }
 
     @Test
+    void trimsThatWaitForTheTierGoInSteps() {
+        KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_EVENTS, 640L));
+        succeeded(world.append(651));
+        world.seal();
+        Position first =
+                world.liveLog.events(world.liveStream().stripe(0)).get(0).id();
+        assertTrue(beat(world, first).isDue(world.liveStream(), folded(world, first, 0)));
+        assertFalse(beat(world, first).isDue(world.liveStream(), folded(world, first, 1)));
+        assertTrue(beat(world).isDue(world.liveStream(), folded(world, first, 1)), "without a tier");
+    }
+
+    @Test
     @Tag("F10")
     void whatIsOlderThanTheWindowIsDueOnceAndOnlyIfItIsFolded() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_AGE, 60_000L));
