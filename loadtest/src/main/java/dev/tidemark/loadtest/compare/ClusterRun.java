@@ -34,13 +34,14 @@ final class ClusterRun {
     private static final String METHOD = """
             Open loop over %d streams. CPU time is that of all Tidemark processes in their own turns, with their garbage collectors and compilers, and without Redis.
             The single server has the same settings as the nodes: a Redis with a replica that must have each event (`redis.replicas: 1`), and a directory as object storage (`tier.required: true`).
-            Both get the same warm-up, so their streams are equally long. Figures are medians of the turns.
+            Three single servers, each with a third of the streams, are the control: they show what three JVMs cost on this machine without any work for a cluster.
+            All get the same warm-up, so their streams are equally long. Figures are medians of the turns.
             Of forwarded requests, %d/s go in turns to a stream's owner and to another node.
             """.formatted(STREAMS, DELAYED_PER_SECOND);
 
     /** The events of a second, and how many share a request. */
     private enum Load {
-        BATCHES("20,000 events/s in batches of 100", 200, 100),
+        BATCHES("30,000 events/s in batches of 100", 300, 100),
         SINGLE("1,000 events/s, one a request", 1_000, 1),
         MANY_SINGLE("3,000 events/s, one a request", 3_000, 1);
 
@@ -58,6 +59,7 @@ final class ClusterRun {
     /** The servers that get the load. */
     private enum Target {
         SINGLE("a single server"),
+        APART("control: three single servers"),
         ANY_NODE("three nodes, each request to a random one"),
         OWNER("three nodes, each request to the stream's owner");
 
@@ -78,11 +80,14 @@ final class ClusterRun {
     /** Gives the part of the results. */
     String run(String head) throws IOException, InterruptedException {
         String fsync = options.fsyncs().get(0);
-        try (Deployment single = Deployment.replicated(options.server(), fsync, 1);
-                Deployment cluster = Deployment.replicated(options.server(), fsync, NODES)) {
-            deployments.putAll(Map.of(Target.SINGLE, single, Target.ANY_NODE, cluster, Target.OWNER, cluster));
-            create(single);
-            create(cluster);
+        try (Deployment single = Deployment.replicated(options.server(), fsync, 1, false);
+                Deployment apart = Deployment.replicated(options.server(), fsync, NODES, false);
+                Deployment cluster = Deployment.replicated(options.server(), fsync, NODES, true)) {
+            deployments.putAll(Map.of(
+                    Target.SINGLE, single, Target.APART, apart, Target.ANY_NODE, cluster, Target.OWNER, cluster));
+            for (Target target : beside(Target.ANY_NODE)) {
+                create(target);
+            }
             return head + "\n" + METHOD + "\n" + cpuTimes() + "\n" + delays(cluster);
         }
     }
@@ -90,9 +95,10 @@ final class ClusterRun {
     /**
      * Makes the streams, each with another length. Otherwise all would be uploaded in the same turn, and the median would leave that work out.
      */
-    private static void create(Deployment deployment) throws IOException {
-        try (Http http = new Http(deployment.ports().get(0))) {
+    private void create(Target target) throws IOException {
+        try (HttpConnections connections = connections(target)) {
             for (int stream = 0; stream < STREAMS; stream++) {
+                Http http = own(connections, stream).all().get(0);
                 byte[] batch = append(stream, Load.BATCHES.batch);
                 for (int events = 0; events <= stream * UPLOAD_EVENTS / STREAMS; events += Load.BATCHES.batch) {
                     Http.Answer unused = http.expect(201, batch);
@@ -101,10 +107,15 @@ final class ClusterRun {
         }
     }
 
-    /** Gives a load to the single server and to the cluster at the same time. */
-    private void warmUp(Load load, Target cluster) throws IOException, InterruptedException {
+    /** A way to use the cluster, and the targets that it is compared with. */
+    private static List<Target> beside(Target cluster) {
+        return List.of(Target.SINGLE, Target.APART, cluster);
+    }
+
+    /** Gives a load to some targets at the same time. */
+    private void warmUp(Load load, List<Target> targets) throws IOException, InterruptedException {
         System.out.println("    warm-up: " + load.title);
-        Throughput.onThreads(List.of(Target.SINGLE, cluster), target -> {
+        Throughput.onThreads(targets, target -> {
             try (HttpConnections connections = connections(target)) {
                 Histogram unused = OpenLoop.run(
                         senders(connections, load),
@@ -122,22 +133,24 @@ final class ClusterRun {
     private Table cpuTimes() throws IOException, InterruptedException {
         Table table = new Table(
                 "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
-        warmUp(Load.SINGLE, Target.ANY_NODE);
-        warmUp(Load.BATCHES, Target.ANY_NODE);
-        rows(table, Load.BATCHES, List.of(Target.SINGLE, Target.ANY_NODE), Target.ANY_NODE);
-        warmUp(Load.SINGLE, Target.OWNER);
+        warmUp(Load.SINGLE, beside(Target.ANY_NODE));
+        for (Target target : beside(Target.ANY_NODE)) {
+            warmUp(Load.BATCHES, List.of(target));
+        }
+        rows(table, Load.BATCHES, beside(Target.ANY_NODE), Target.ANY_NODE);
+        warmUp(Load.SINGLE, beside(Target.OWNER));
         rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
-        rows(table, Load.MANY_SINGLE, List.of(Target.SINGLE, Target.OWNER), Target.OWNER);
+        rows(table, Load.MANY_SINGLE, beside(Target.OWNER), Target.OWNER);
         return table;
     }
 
     /** @param judged the target that has a bar */
     private void rows(Table table, Load load, List<Target> targets, Target judged)
             throws IOException, InterruptedException {
-        InTurns<Target, Micros> micros = InTurns.measure(
-                options.rounds(),
-                targets,
-                target -> cpuMicros(target, load, options.times().seconds()));
+        // A turn with batches must see several uploads.
+        int seconds = options.times().seconds() * (load == Load.BATCHES ? 2 : 1);
+        InTurns<Target, Micros> micros =
+                InTurns.measure(options.rounds(), targets, target -> cpuMicros(target, load, seconds));
         for (Target target : targets) {
             InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Micros::all);
             table.row(
@@ -188,7 +201,12 @@ final class ClusterRun {
         Deployment deployment = Objects.requireNonNull(deployments.get(target));
         List<Integer> ports = new ArrayList<>();
         for (int stream = 0; stream < STREAMS; stream++) {
-            ports.addAll(target == Target.OWNER ? List.of(deployment.ownerPort(name(stream))) : deployment.ports());
+            ports.addAll(
+                    switch (target) {
+                        case OWNER -> List.of(deployment.ownerPort(name(stream)));
+                        case APART -> List.of(deployment.ports().get(stream % NODES));
+                        case SINGLE, ANY_NODE -> deployment.ports();
+                    });
         }
         return HttpConnections.open(ports);
     }

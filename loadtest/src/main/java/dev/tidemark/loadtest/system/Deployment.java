@@ -14,7 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Servers that have the same streams, with the Redis that they share: a single server, or the nodes of a cluster. Any thread. */
+/** Servers with the Redis that they share: single ones, or the nodes of a cluster. Any thread. */
 public final class Deployment implements AutoCloseable {
     /** The default of {@code cluster.shards}. */
     private static final int SHARDS = 12;
@@ -27,21 +27,14 @@ public final class Deployment implements AutoCloseable {
 
     private Deployment() {}
 
-    /** One server with a Redis of its own, and no object storage. */
-    public static Deployment single(Tidemark.Start start) throws IOException, InterruptedException {
-        Deployment deployment = new Deployment();
-        deployment.servers.add(Tidemark.start(start));
-        return deployment;
-    }
-
     /**
      * Servers with a Redis that has a replica, and with a directory as object storage. All settings that cost something are the same for one
      * server and for several.
      *
      * @param fsync {@code appendfsync} of Redis and its replica
-     * @param count 1 for a single server, more for the nodes of a cluster
+     * @param joined true for the nodes of a cluster, false for single servers that know nothing of each other
      */
-    public static Deployment replicated(Tidemark.Start start, String fsync, int count)
+    public static Deployment replicated(Tidemark.Start start, String fsync, int count, boolean joined)
             throws IOException, InterruptedException {
         Deployment deployment = new Deployment();
         try {
@@ -49,26 +42,32 @@ public final class Deployment implements AutoCloseable {
             deployment.redis.push(primary);
             deployment.redis.push(
                     RedisServer.start(start.jar(), start.parent(), fsync, "replicaof 127.0.0.1 " + primary.port()));
-            Path tier = ServerProcess.newDirectory(start.parent(), "tier");
+
             Tidemark.Start common = start.with(Map.of(
                     "TIDEMARK_REDIS_URL",
                     "redis://127.0.0.1:" + primary.port(),
                     "TIDEMARK_REDIS_REPLICAS",
                     "1",
-                    "TIDEMARK_TIER_URL",
-                    tier.toUri().toString(),
                     "TIDEMARK_TIER_REQUIRED",
                     "true"));
-            if (count == 1) {
-                deployment.servers.add(Tidemark.start(common));
+            if (joined) {
+                deployment.startNodes(withTier(common), count);
             } else {
-                deployment.startNodes(common, count);
+                for (int i = 0; i < count; i++) {
+                    deployment.servers.add(
+                            Tidemark.start(withTier(common).with(Map.of("TIDEMARK_REDIS_PREFIX", "server" + i))));
+                }
             }
             return deployment;
         } catch (IOException | InterruptedException | RuntimeException e) {
             deployment.close();
             throw e;
         }
+    }
+
+    private static Tidemark.Start withTier(Tidemark.Start start) throws IOException {
+        Path tier = ServerProcess.newDirectory(start.parent(), "tier");
+        return start.with(Map.of("TIDEMARK_TIER_URL", tier.toUri().toString()));
     }
 
     private void startNodes(Tidemark.Start common, int count) throws IOException, InterruptedException {
@@ -107,7 +106,7 @@ public final class Deployment implements AutoCloseable {
         }
     }
 
-    /** Ports that take requests for any stream. */
+    /** The ports for clients. */
     public List<Integer> ports() {
         return servers.stream().map(Tidemark::port).toList();
     }
