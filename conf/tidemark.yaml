@@ -188,7 +188,10 @@ cluster:
   # Address on which this node listens for the others.
   listen: 127.0.0.1:8441
   # Address that the others call, such as http://10.0.0.5:8441. auto: that of listen.
+  # With https, they speak TLS to this node, which shows http.tls.certificate. That must name the host.
   url: auto
+  # Authority that has signed the certificates of the nodes, in PEM form. none: those that Java trusts.
+  ca: none
   # The text by which the nodes know each other: 32 characters or more, the same on all. Needed with a name. `openssl rand -hex 16` makes one.
   secret: none
   # Number of parts (shards) into which the streams are dealt. The same for all nodes, and fixed once there are streams. 1 to 256.
@@ -204,6 +207,7 @@ streams:
   # What a stream has that doesn't set its own.
   defaults:
     # The live log keeps at most this: what is above, and folded, is trimmed. Count, age and bytes; none: no bound.
+    # A long one is trimmed in steps, so it may have up to 2 % more events.
     live_max_events: 100000
     live_max_age: 1h
     live_max_bytes: none

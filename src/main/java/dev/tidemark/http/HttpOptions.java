@@ -41,8 +41,11 @@ public record HttpOptions(
         allowedOrigins = List.copyOf(allowedOrigins);
     }
 
-    /** The options of the listener for other nodes. Their requests have some more headers than those of their clients. */
-    public HttpOptions forNodes(String nodeHost, int nodePort) {
+    /**
+     * The options of the listener for other nodes. Their requests have some more headers than those of their clients, and they show the
+     * cluster's secret in place of a certificate.
+     */
+    public HttpOptions forNodes(String nodeHost, int nodePort, boolean encrypted) {
         return new HttpOptions(
                 nodeHost,
                 nodePort,
@@ -52,7 +55,7 @@ public record HttpOptions(
                 2 * headerBytesMax,
                 subscriberBufferBytes,
                 webSocketCompression,
-                null,
+                encrypted && tls != null ? new Certificates(tls.certificate(), tls.key(), null) : null,
                 timeouts);
     }
 

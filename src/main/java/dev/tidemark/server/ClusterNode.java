@@ -9,6 +9,7 @@ import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
+import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
@@ -40,6 +41,7 @@ final class ClusterNode implements Service {
     private final LocalShards shards;
     private final StartSteps steps;
     private final String name;
+    private final NodeTrust trust;
     private volatile int port;
 
     ClusterNode(Vertx vertx, Configuration configuration, Clock clock) {
@@ -49,6 +51,7 @@ final class ClusterNode implements Service {
         shards = new LocalShards(vertx, configuration, clock);
         steps = new StartSteps(vertx);
         steps.undoBy(shards::close);
+        trust = new NodeTrust(configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
         name = name(configuration.get(ConfigurationKey.CLUSTER_NODE));
     }
 
@@ -67,12 +70,7 @@ final class ClusterNode implements Service {
 
     @Override
     public String url() {
-        return url(configuration.get(ConfigurationKey.HTTP_HOST));
-    }
-
-    private String url(String host) {
-        boolean tls = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CERTIFICATE) != null;
-        return (tls ? "https://" : "http://") + host + ":" + port;
+        return configuration.url(configuration.get(ConfigurationKey.HTTP_HOST), port);
     }
 
     @Override
@@ -155,7 +153,9 @@ final class ClusterNode implements Service {
         port = ports.options.port();
         steps.undoBy(node::end);
         steps.undoBy(ports.edges::undeploy);
-        return open(node, ports, ports.options.forNodes(listen.host(), listen.port()), true)
+        boolean encrypted = configuration.nodeUrl().getScheme().equals("https");
+        return open(node, ports, ports.options.forNodes(listen.host(), listen.port(), encrypted), true)
+                .compose(open -> encrypted ? trust.check(vertx, configuration.nodeUrl()) : Future.succeededFuture())
                 .compose(open -> open(node, ports, ports.options, false))
                 .compose(open -> {
                     steps.undoBy(node::leave);
@@ -176,13 +176,15 @@ final class ClusterNode implements Service {
 
     private Future<Void> open(Node node, Ports ports, HttpOptions options, boolean forNodes) {
         String host = ports.options.host();
-        String own = url(
+        String own = configuration.url(
                 host.equals("0.0.0.0") || host.contains(":")
                         ? configuration.nodeUrl().getHost()
-                        : host);
+                        : host,
+                port);
         Front.Options front = new Front.Options(
                 node,
                 configuration.get(ConfigurationKey.CLUSTER_SECRET),
+                trust,
                 configuration.get(ConfigurationKey.CLUSTER_HOLD),
                 own,
                 forNodes);

@@ -67,11 +67,7 @@ final class Lifecycle implements Service {
 
     @Override
     public String url() {
-        return (isTls() ? "https://" : "http://") + configuration.get(ConfigurationKey.HTTP_HOST) + ":" + port;
-    }
-
-    private boolean isTls() {
-        return configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CERTIFICATE) != null;
+        return configuration.url(configuration.get(ConfigurationKey.HTTP_HOST), port);
     }
 
     @Override
@@ -335,7 +331,7 @@ final class Lifecycle implements Service {
                 vertx,
                 configuration.get(ConfigurationKey.HTTP_HOST),
                 port,
-                isTls(),
+                configuration.isTls(),
                 found.access().ownToken,
                 found.listing().streams());
     }

@@ -8,6 +8,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.forward.Front;
+import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.Clock;
@@ -36,6 +37,7 @@ final class EdgeFixture implements AutoCloseable {
 
     static final String SECRET = "0123456789abcdef";
     static final long HOLD_MS = 700;
+    private static final NodeTrust TRUST = new NodeTrust(null);
 
     final FakeReads reads = new FakeReads();
     final FakeIngest ingest = new FakeIngest(reads);
@@ -84,12 +86,13 @@ final class EdgeFixture implements AutoCloseable {
                 .blockedThreadChecker()
                 .setThreadBlockedHandler(event ->
                         blocked.add(event.thread().getName() + " for " + event.duration() / 1_000_000 + " ms"));
-        Front.Options front = forwards ? new Front.Options(shards, SECRET, HOLD_MS, "http://first", false) : null;
+        Front.Options front =
+                forwards ? new Front.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false) : null;
         edge = newEdge(front, options, bodiesBytesMax, connectionsMax);
         if (forwards) {
             ownerShards.here = true;
-            Front.Options forNodes = new Front.Options(ownerShards, SECRET, HOLD_MS, "http://owner", true);
-            owner = newEdge(forNodes, options.forNodes("127.0.0.1", 0), bodiesBytesMax, connectionsMax);
+            Front.Options forNodes = new Front.Options(ownerShards, SECRET, TRUST, HOLD_MS, "http://owner", true);
+            owner = newEdge(forNodes, options.forNodes("127.0.0.1", 0, false), bodiesBytesMax, connectionsMax);
             await(vertx.deployVerticle(owner));
             shards.moveTo(owner.port());
         } else {

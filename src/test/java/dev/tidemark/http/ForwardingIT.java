@@ -6,13 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.edge.Certificates;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.server.SelfSigned;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
+import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -20,9 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** An edge that forwards to a second edge, or to a node that the test plays. */
 class ForwardingIT {
@@ -176,7 +184,10 @@ class ForwardingIT {
         edge.reads.stream("s")
                 .with(Collections.nCopies(3_000, "1".repeat(20_000)).toArray(String[]::new));
         try (RawClient client = edge.raw().send(READ)) {
-            Thread.sleep(700);
+            AtomicInteger seen = new AtomicInteger();
+            Awaitility.await("the owner has begun, and stands still")
+                    .pollInterval(Duration.ofMillis(300))
+                    .until(edge.reads.pages::get, pages -> seen.getAndSet(pages) == pages && pages > 0);
             assertTrue(edge.reads.pages.get() < 150, edge.reads.pages + " pages");
             assertTrue(client.answer().body().length() > 60_000_000);
         }
@@ -193,6 +204,26 @@ class ForwardingIT {
         }
         assertEquals("http://owner", edge.raw(forged).header("Tidemark-Owner"));
         assertFalse(edge.ingest.requests.get(0).toString().contains("other#1"));
+    }
+
+    @Test
+    void aNodeWithAnUnknownCertificateGetsNothingAndDoesNotCountAsDead(@TempDir Path dir) throws Exception {
+        SelfSigned.certificate(dir, "stranger");
+        NetServerOptions options = new NetServerOptions();
+        new Certificates(dir.resolve("cert.pem"), dir.resolve("key.pem"), null).apply(options);
+        var node = edge.vertx
+                .createNetServer(options)
+                .exceptionHandler(rejected -> {})
+                .connectHandler(asked::add);
+        edge.shards.url = "https://127.0.0.1:"
+                + EdgeFixture.await(node.listen(0, "127.0.0.1")).actualPort();
+        // The first handshake of a JVM may take longer than a node waits.
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> edge.raw(APPEND).text().contains("isn't accepted"));
+        assertUnavailable("no", edge.raw(APPEND));
+        assertTrue(asked.isEmpty());
+        assertEquals(0, edge.shards.refusals.availablePermits());
     }
 
     // ---- shards that move

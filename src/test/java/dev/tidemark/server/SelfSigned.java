@@ -15,10 +15,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Certificates made by the JDK's keytool, and clients that trust any certificate. */
-final class SelfSigned {
+public final class SelfSigned {
     private SelfSigned() {}
 
-    static void certificate(Path dir, String name) throws Exception {
+    /** Writes {@code cert.pem} and {@code key.pem} for 127.0.0.1. */
+    public static void certificate(Path dir, String name) throws Exception {
         Path store = dir.resolve(name + ".p12");
         Process keytool = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
@@ -30,6 +31,8 @@ final class SelfSigned {
                         "EC",
                         "-dname",
                         "CN=" + name,
+                        "-ext",
+                        "san=ip:127.0.0.1",
                         "-storetype",
                         "PKCS12",
                         "-keystore",

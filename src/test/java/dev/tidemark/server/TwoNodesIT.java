@@ -43,7 +43,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two real nodes in this JVM, with TLS, tokens and two event loops each. Names that end in "a" and "b" belong to different shards. */
+/** Two real nodes in this JVM, with TLS on both ports, tokens and two event loops each. Names that end in "a" and "b" belong to different shards. */
 class TwoNodesIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
 
@@ -95,7 +95,10 @@ class TwoNodesIT {
         settings.put("TIDEMARK_CLUSTER_NODE", name);
         settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
         settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
-        settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + RedisProcess.freePort());
+        String listen = "127.0.0.1:" + RedisProcess.freePort();
+        settings.put("TIDEMARK_CLUSTER_LISTEN", listen);
+        settings.put("TIDEMARK_CLUSTER_URL", "https://" + listen);
+        settings.put("TIDEMARK_CLUSTER_CA", dir.resolve("cert.pem").toString());
         settings.putAll(changed);
         return Server.start(ConfigurationLoader.load(null, settings, Map.of(), Configuration.Start.NORMAL));
     }
@@ -217,9 +220,26 @@ class TwoNodesIT {
     @Test
     void aRefusedStartNamesTheSetting() {
         assertRefused("cluster.secret", Map.of("TIDEMARK_CLUSTER_SECRET", "none"));
-        assertRefused("cluster.url", Map.of("TIDEMARK_CLUSTER_LISTEN", "0.0.0.0:1"));
+        assertRefused("cluster.url", Map.of("TIDEMARK_CLUSTER_LISTEN", "0.0.0.0:1", "TIDEMARK_CLUSTER_URL", "auto"));
         assertRefused("cluster.shards", Map.of("TIDEMARK_CLUSTER_SHARDS", "3"));
         assertRefused("cluster.listen", Map.of("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + redis.port()));
+    }
+
+    @Test
+    void aNodeThatOthersCouldNotTrustDoesNotStart() throws IOException {
+        int port = RedisProcess.freePort();
+        assertRefused(
+                "can't trust",
+                Map.of(
+                        "TIDEMARK_CLUSTER_LISTEN",
+                        "127.0.0.2:" + port,
+                        "TIDEMARK_CLUSTER_URL",
+                        "https://127.0.0.2:" + port));
+        assertRefused("can't trust", Map.of("TIDEMARK_CLUSTER_CA", "none"));
+        assertRefused(
+                "cluster.ca",
+                Map.of("TIDEMARK_CLUSTER_CA", dir.resolve("missing.pem").toString()));
+        assertRefused("https needs", Map.of("TIDEMARK_HTTP_TLS_CERTIFICATE", "none", "TIDEMARK_HTTP_TLS_KEY", "none"));
     }
 
     private static void assertRefused(String setting, Map<String, String> changed) {

@@ -79,7 +79,19 @@ final class ForwardedRequest {
         if (url == null) {
             forwardLater();
         } else {
-            nodes.prepare(exchange, url, follows).onComplete(this::send, refused -> forwardLater());
+            nodes.prepare(exchange, url, follows).onComplete(this::send, this::notSent);
+        }
+    }
+
+    private void notSent(Throwable failure) {
+        String rejection = NodeTrust.rejection(failure);
+        if (rejection == null) {
+            forwardLater();
+        } else {
+            refuse(Problem.unavailable(
+                    Problem.Stored.NO,
+                    "the certificate of the node with shard " + shard + " isn't accepted (" + rejection
+                            + "); nothing was stored"));
         }
     }
 

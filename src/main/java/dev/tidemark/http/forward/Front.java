@@ -34,7 +34,8 @@ public final class Front {
      * @param ownUrl address of this node for clients
      * @param forNodes true if this edge listens for other nodes, and not for clients
      */
-    public record Options(ShardMap shards, String secret, long holdMs, String ownUrl, boolean forNodes) {}
+    public record Options(
+            ShardMap shards, String secret, NodeTrust trust, long holdMs, String ownUrl, boolean forNodes) {}
 
     private final Options options;
     private final ShardMap shards;
@@ -49,7 +50,8 @@ public final class Front {
         this.options = options;
         shards = options.shards();
         headers = new ForwardedHeaders(options.secret());
-        nodes = new NodeConnections(vertx, shards, headers, http.timeouts().idleMs(), clock);
+        nodes = new NodeConnections(
+                vertx, shards, headers, options.trust(), http.timeouts().idleMs(), clock);
         bodyBytesMax = http.limits().bodyBytesMax();
     }
 

@@ -14,6 +14,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.impl.ConnectionBase;
+import java.net.ConnectException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +50,7 @@ final class NodeConnections {
     private record Way(RequestOptions address, Set<Channel> open) {}
 
     /** @param idleMs time after which the nodes close an idle connection */
-    NodeConnections(Vertx vertx, ShardMap shards, ForwardedHeaders headers, long idleMs, Clock clock) {
+    NodeConnections(Vertx vertx, ShardMap shards, ForwardedHeaders headers, NodeTrust trust, long idleMs, Clock clock) {
         this.vertx = vertx;
         this.shards = shards;
         this.headers = headers;
@@ -59,6 +60,7 @@ final class NodeConnections {
                 .setMaxChunkSize(PIECE_BYTES)
                 // Half of the nodes' time, so that no request meets a connection that is just being closed.
                 .setKeepAliveTimeout((int) Math.max(1, idleMs / 2_000));
+        trust.apply(options);
         PoolOptions pool = new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX);
         requests = vertx.createHttpClient(options, pool);
         followers = vertx.createHttpClient(new HttpClientOptions(options).setReceiveBufferSize(PIECE_BYTES), pool);
@@ -69,7 +71,10 @@ final class NodeConnections {
         Way way = ways.computeIfAbsent(url, to -> new Way(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
         return (follows ? followers : requests).request(way.address).andThen((onward, failure) -> {
             if (failure != null) {
-                shards.refused(url);
+                // Other failures, such as a lack of sockets here or an expired certificate, aren't signs of death.
+                if (failure instanceof ConnectException) {
+                    shards.refused(url);
+                }
                 return;
             }
             note(way, onward.connection());

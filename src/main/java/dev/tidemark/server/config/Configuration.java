@@ -142,6 +142,9 @@ public record Configuration(
             throw new ConfigurationException(
                     "cluster.secret: is needed with cluster.name, the same on all nodes; `openssl rand -hex 16` makes one");
         }
+        if (nodeUrl(values).getScheme().equals("https") && !isSet(values, ConfigurationKey.HTTP_TLS_KEY)) {
+            throw new ConfigurationException("cluster.url: https needs http.tls.certificate and http.tls.key");
+        }
         String host = nodeUrl(values).getHost();
         if (host == null || host.equals("0.0.0.0") || (isLoopback(host) && !hasLocalRedis(values))) {
             throw new ConfigurationException("cluster.url: nodes on other machines can't call " + nodeUrl(values)
@@ -155,6 +158,16 @@ public record Configuration(
                 ? redis.host()
                 : redis.lookup().servers().get(0).host();
         return host.isEmpty() || isLoopback(host);
+    }
+
+    /** True if clients must speak TLS. */
+    public boolean isTls() {
+        return isSet(values, ConfigurationKey.HTTP_TLS_CERTIFICATE);
+    }
+
+    /** The URL for clients that reach this server under a host and a port. */
+    public String url(String host, int port) {
+        return (isTls() ? "https://" : "http://") + host + ":" + port;
     }
 
     /** The address under which other nodes reach this one. */

@@ -237,9 +237,11 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<String> CLUSTER_URL = key(
             "cluster.url",
             ValueForm.text(
-                    "auto|http://[A-Za-z0-9.-]{1,253}:[1-9]\\d{0,4}",
-                    "auto, or a URL with a port, such as http://10.0.0.5:8441"),
+                    "auto|https?://[A-Za-z0-9.-]{1,253}:[1-9]\\d{0,4}",
+                    "auto, or a URL with a port, such as http://10.0.0.5:8441 or https://node1.internal:8441"),
             "auto");
+    /** Authority that has signed the certificates of the nodes, in PEM form; {@code none} for those that Java trusts. */
+    public static final ConfigurationKey<Path> CLUSTER_CA = key("cluster.ca", ValueForm.path(), "none");
     /** The text by which the nodes know each other. */
     public static final ConfigurationKey<String> CLUSTER_SECRET = key("cluster.secret", ValueForm.secret(), "none");
     /** Number of parts into which the cluster's streams are dealt. */
