@@ -136,7 +136,8 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void backup(String where) {
         try {
-            if (new BackupCheck(StoreUrl.store(where)).run(stream, this::checked) == 0) {
+            BackupCheck check = new BackupCheck(StoreUrl.store(where));
+            if (check.run(stream, this::checked) == 0 && (stream != null || !check.isOfShard())) {
                 throw CommandFailure.refused("there is no backup of "
                         + (stream == null ? "any stream" : "a stream '" + Problem.quote(stream) + "'") + " in "
                         + where);

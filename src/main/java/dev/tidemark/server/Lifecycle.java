@@ -232,7 +232,9 @@ final class Lifecycle implements Service {
         steps.undoBy(() -> blocking(acknowledged::close));
         ReservationFile file = data.reservation();
         Position archived = archive.newestAtStart();
-        Predecessor before = Predecessor.of(file, acknowledged, archived, live.facts(), clock);
+        boolean hadStreams = configuration.textOrNull(ConfigurationKey.TIER_URL) != null
+                && !listing.streams().isEmpty();
+        Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, live.facts(), clock);
         String redis = live.facts().runId();
         CallerContext callers = CallerContext.of(vertx);
         IdReservation ids = new IdReservation(

@@ -23,11 +23,20 @@ import org.slf4j.LoggerFactory;
 record Predecessor(long startMs, boolean clean, IdReservation.Stop stop, long lostBelowMs, boolean lastIsKnown) {
     private static final Logger LOG = LoggerFactory.getLogger(Predecessor.class);
 
-    /** @param archived the newest event that the archives knew at the start */
+    /**
+     * @param archived the newest event that the archives knew at the start
+     * @param hadStreams true if a tier may have brought streams. They prove that there was a previous server, also without any event.
+     */
     static Predecessor of(
-            ReservationFile file, AcknowledgedFile acknowledged, Position archived, RedisFacts redis, Clock clock) {
+            ReservationFile file,
+            AcknowledgedFile acknowledged,
+            Position archived,
+            boolean hadStreams,
+            RedisFacts redis,
+            Clock clock) {
         ReservationFile.Reservation before = file.read();
-        boolean older = isOlder(file, before == null ? 0 : before.highMs(), acknowledged, archived);
+        boolean older = (before == null && hadStreams)
+                || isOlder(file, before == null ? 0 : before.highMs(), acknowledged, archived);
         if (before == null && !older) {
             return new Predecessor(0, true, IdReservation.Stop.NONE, 0, acknowledged.isExact());
         }

@@ -66,6 +66,11 @@ public final class BackupCheck {
         return streams.size();
     }
 
+    /** True if the store belongs to a shard of a cluster, which needn't have any stream. */
+    public boolean isOfShard() throws IOException {
+        return TierOwner.isOfShard(store);
+    }
+
     private Checked check(Backed stream) throws IOException {
         StreamId id = stream.record().id();
         SegmentChain segments = stream.segments();

@@ -121,7 +121,7 @@ public final class TierUpload {
         run(true);
     }
 
-    /** Uploads the folded events of one stream at once, because a client waits for them. The safe mark tells how far that got. */
+    /** Uploads the folded events of one stream at once, because they can't wait. The safe mark tells how far that got. */
     public void now(Source source) throws IOException {
         try {
             objects.load();

@@ -10,15 +10,18 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -178,6 +181,42 @@ class ShardIT {
 
         assertEquals(List.of("1", "2"), owner(2).payloads("orders"));
         assertEquals(List.of("1", "2"), owner(3).payloads("orders"), "unknown to Redis isn't deleted");
+    }
+
+    @Test
+    void aLossIsAnnouncedAlsoIfTheTierHasNoEventYet() throws IOException {
+        Host old = owner(1);
+        assertEquals(201, old.api.put("orders", "{}").status());
+        await(old.shards.server(0).flush());
+        Host next = owner(2);
+        assertEquals(List.of(), next.api.events(Api.stream("orders") + "/events"), "a take-over alone is no loss");
+        String lost = next.produce(0, "1").json().getString("last");
+        await(next.shards.stop(0, false));
+        var unused = redis.ask("FLUSHALL");
+
+        JsonObject gap = owner(3).api.lines(Api.stream("orders") + "/events").get(0);
+        assertEquals("lost", gap.getString("reason"), gap::encode);
+        assertTrue(gap.getString("to").compareTo(lost) >= 0, gap::encode);
+    }
+
+    @Test
+    void eventsThatRedisLostGoIntoTheTierAtOnce() throws IOException {
+        Host old = owner(1);
+        String folded = old.produce(0, "1").json().getString("last");
+        Awaitility.await().until(() -> old.api.seam("orders").getLong("archived_events") == 1);
+        var unused = redis.ask("FLUSHALL");
+        unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> folded.equals(old.api.watermark("orders")));
+        await(old.shards.stop(0, false));
+
+        assertEquals(List.of("1"), owner(2).payloads("orders"));
+    }
+
+    @Test
+    void aShardWithoutStreamsIsToldFromAWrongAddress() throws IOException {
+        var unused = owner(1);
+        assertTrue(new BackupCheck(new DirectoryStore(data.resolve("tier/shard-0"))).isOfShard());
+        assertFalse(new BackupCheck(new DirectoryStore(data.resolve("tier"))).isOfShard());
     }
 
     @Test
