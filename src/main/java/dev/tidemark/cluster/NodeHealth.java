@@ -18,18 +18,27 @@ public final class NodeHealth implements Health {
     private final Map<Integer, Backend> served;
     private final Node node;
     private final Supplier<String> ownMetrics;
+    private final Supplier<String> trouble;
     private final Clock clock;
     private volatile Check cluster;
 
     /**
      * @param served the shards that are here at each moment
      * @param ownMetrics gives the figures of the process; blocks
+     * @param trouble gives the reason why other nodes can't forward to this one; empty if there is none
      */
-    public NodeHealth(Vertx vertx, Map<Integer, Backend> served, Node node, Supplier<String> ownMetrics, Clock clock) {
+    public NodeHealth(
+            Vertx vertx,
+            Map<Integer, Backend> served,
+            Node node,
+            Supplier<String> ownMetrics,
+            Supplier<String> trouble,
+            Clock clock) {
         this.vertx = vertx;
         this.served = served;
         this.node = node;
         this.ownMetrics = ownMetrics;
+        this.trouble = trouble;
         this.clock = clock;
         cluster = new Check("cluster", Status.OK, "", clock.wallMs());
     }
@@ -64,6 +73,9 @@ public final class NodeHealth implements Health {
         } else if (!away.isEmpty()) {
             status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
             detail += "; no node that it reaches serves " + away;
+        } else if (!trouble.get().isEmpty()) {
+            status = Status.WARNING;
+            detail += "; " + trouble.get();
         }
         Check before = cluster;
         Check now = new Check("cluster", status, detail, before.status() == status ? before.sinceMs() : clock.wallMs());

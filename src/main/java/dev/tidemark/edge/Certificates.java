@@ -1,12 +1,18 @@
 package dev.tidemark.edge;
 
+import io.vertx.core.Vertx;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.OpenSSLEngineOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import io.vertx.core.net.impl.KeyStoreHelper;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.SignatureException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,12 +39,43 @@ public record Certificates(
                 .setUseAlpn(false);
     }
 
+    /**
+     * Makes sure that the key belongs to the certificate. TLS itself finds that out only in each handshake. Blocks.
+     *
+     * @throws IllegalStateException saying why the files can't be used
+     */
+    public void check(Vertx vertx) {
+        try {
+            KeyStore store = pair().loadKeyStore(vertx);
+            String alias = store.aliases().nextElement();
+            PrivateKey secret = (PrivateKey) store.getKey(alias, KeyStoreHelper.DUMMY_PASSWORD.toCharArray());
+            Signature proof = Signature.getInstance(
+                    switch (secret.getAlgorithm()) {
+                        case "RSA" -> "SHA256withRSA";
+                        case "EC" -> "SHA256withECDSA";
+                        default -> secret.getAlgorithm();
+                    });
+            proof.initSign(secret);
+            byte[] signed = proof.sign();
+            proof.initVerify(store.getCertificate(alias).getPublicKey());
+            if (!proof.verify(signed)) {
+                throw new SignatureException("the key belongs to another certificate");
+            }
+        } catch (Exception e) {
+            throw new IllegalStateException(
+                    "http.tls: " + certificate + " and " + key + " can't be used: " + e.getMessage(), e);
+        }
+    }
+
+    private PemKeyCertOptions pair() {
+        return new PemKeyCertOptions().setCertPath(certificate.toString()).setKeyPath(key.toString());
+    }
+
     /** Options that read the files as they are now. */
     public ServerSSLOptions options() {
         ServerSSLOptions options = new ServerSSLOptions();
         options.setSslHandshakeTimeout(HANDSHAKE_SECONDS);
-        options.setKeyCertOptions(
-                new PemKeyCertOptions().setCertPath(certificate.toString()).setKeyPath(key.toString()));
+        options.setKeyCertOptions(pair());
         if (clientCa != null) {
             options.setTrustOptions(new PemTrustOptions().addCertPath(clientCa.toString()));
             options.setClientAuth(ClientAuth.REQUIRED);

@@ -27,10 +27,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A node of a cluster: servers for the shards that it owns, a port for clients, and one for other nodes. */
 final class ClusterNode implements Service {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
     private static final long LOOK_MS = 20;
+    private static final long TRUST_LOOK_MS = 10_000;
     /** Longest wait of a start for the shards. Requests for those that still have no server wait by themselves. */
     private static final long SHARDS_NS = 10_000_000_000L;
 
@@ -41,8 +45,11 @@ final class ClusterNode implements Service {
     private final LocalShards shards;
     private final StartSteps steps;
     private final String name;
-    private final NodeTrust trust;
+
     private volatile int port;
+
+    /** The reason why other nodes can't trust this one; empty if they can. */
+    private volatile String untrusted = "";
 
     ClusterNode(Vertx vertx, Configuration configuration, Clock clock) {
         this.vertx = vertx;
@@ -51,7 +58,7 @@ final class ClusterNode implements Service {
         shards = new LocalShards(vertx, configuration, clock);
         steps = new StartSteps(vertx);
         steps.undoBy(shards::close);
-        trust = new NodeTrust(configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
+
         name = name(configuration.get(ConfigurationKey.CLUSTER_NODE));
     }
 
@@ -137,14 +144,17 @@ final class ClusterNode implements Service {
     }
 
     /** Everything behind the node's two ports. */
-    private record Ports(Edges edges, Backend backend, HttpOptions options) {}
+    private record Ports(Edges edges, Backend backend, HttpOptions options, NodeTrust trust) {}
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
         Edges edges = new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
-        Health health = new NodeHealth(vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, clock);
-        return new Ports(edges, new Backend(streams, streams, streams, health), Edges.httpOptions(configuration));
+        Health health = new NodeHealth(
+                vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, () -> untrusted, clock);
+        NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
+        return new Ports(
+                edges, new Backend(streams, streams, streams, health), Edges.httpOptions(configuration), trust);
     }
 
     /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */
@@ -155,7 +165,7 @@ final class ClusterNode implements Service {
         steps.undoBy(ports.edges::undeploy);
         boolean encrypted = configuration.nodeUrl().getScheme().equals("https");
         return open(node, ports, ports.options.forNodes(listen.host(), listen.port(), encrypted), true)
-                .compose(open -> encrypted ? trust.check(vertx, configuration.nodeUrl()) : Future.succeededFuture())
+                .compose(open -> encrypted ? watchTrust(ports.trust) : Future.succeededFuture())
                 .compose(open -> open(node, ports, ports.options, false))
                 .compose(open -> {
                     steps.undoBy(node::leave);
@@ -184,7 +194,7 @@ final class ClusterNode implements Service {
         Front.Options front = new Front.Options(
                 node,
                 configuration.get(ConfigurationKey.CLUSTER_SECRET),
-                trust,
+                ports.trust,
                 configuration.get(ConfigurationKey.CLUSTER_HOLD),
                 own,
                 forNodes);
@@ -194,6 +204,17 @@ final class ClusterNode implements Service {
                         options.host() + ":" + options.port() + " can't be listened on (" + failure.getMessage()
                                 + "); choose another port with " + (forNodes ? "cluster.listen" : "--port"),
                         failure)));
+    }
+
+    /** Checks this node's certificate again and again, because it may expire or be replaced. Gives the result of the first check. */
+    private Future<Void> watchTrust(NodeTrust trust) {
+        return trust.check(vertx, configuration.nodeUrl()).onComplete(checked -> {
+            untrusted =
+                    checked.succeeded() ? "" : String.valueOf(checked.cause().getMessage());
+            vertx.setTimer(
+                    TRUST_LOOK_MS,
+                    timer -> watchTrust(trust).onFailure(failure -> LOG.error("{}", failure.getMessage())));
+        });
     }
 
     private void watchFiles(Edges edges) {

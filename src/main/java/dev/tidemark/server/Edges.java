@@ -114,8 +114,9 @@ public final class Edges {
                 .toList();
     }
 
-    /** Reads the files of tokens and keys. Blocks. */
+    /** Reads the files of tokens and keys, and checks those of TLS. Blocks. */
     static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
+        checkTls(vertx, configuration);
         Path keys = configuration.fileOrNull(ConfigurationKey.AUTH_JWT_JWKS);
         Path file = keys == null ? configuration.fileOrNull(ConfigurationKey.AUTH_JWT_KEY) : keys;
         int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
@@ -304,6 +305,13 @@ public final class Edges {
                         http.timeouts().closeMs());
     }
 
+    private static void checkTls(Vertx vertx, Configuration configuration) {
+        Certificates tls = tls(configuration);
+        if (tls != null) {
+            tls.check(vertx);
+        }
+    }
+
     private static @Nullable Certificates tls(Configuration configuration) {
         Path certificate = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CERTIFICATE);
         Path key = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_KEY);
@@ -323,15 +331,19 @@ public final class Edges {
             changed |= file.ifChanged(text -> {});
         }
         if (changed) {
-            Future.all(Stream.concat(
-                                    edges.stream().map(HttpEdge::renewCertificates),
-                                    respEdges.stream().map(RespEdge::renewCertificates))
-                            .toList())
+            Future.succeededFuture()
+                    .compose(begun -> renewCertificates())
                     .onSuccess(renewed -> LOG.info("http.tls: new connections get the certificate that is on disk now"))
-                    .onFailure(failure -> LOG.error(
-                            "http.tls: the certificate on disk can't be used, the old one stays: {}",
-                            failure.getMessage()));
+                    .onFailure(failure -> LOG.error("the old certificate stays: {}", failure.getMessage()));
         }
+    }
+
+    private Future<?> renewCertificates() {
+        checkTls(vertx, configuration);
+        return Future.all(Stream.concat(
+                        edges.stream().map(HttpEdge::renewCertificates),
+                        respEdges.stream().map(RespEdge::renewCertificates))
+                .toList());
     }
 
     /** Ends the edges. Completes when each has ended, or failed to end. */

@@ -184,7 +184,12 @@ class AccessIT {
     void aRenewedCertificateIsForNewConnectionsAndBreaksNoOldOne() throws Exception {
         Heard old = follow("orders%2F1", "tidemark.v1", "bearer." + reader);
         assertTrue(old.next().startsWith("{\"type\":\"hello\""));
-        SelfSigned.certificate(dir, "second");
+        Path renewed = Files.createDirectory(dir.resolve("renewed"));
+        SelfSigned.certificate(renewed, "second");
+        SelfSigned.replace(dir, "cert.pem", Files.readString(renewed.resolve("cert.pem")));
+        Awaitility.await().until(() -> server.log().toString().contains("the key belongs to another certificate"));
+        assertEquals("CN=first", subject());
+        SelfSigned.replace(dir, "key.pem", Files.readString(renewed.resolve("key.pem")));
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> subject().equals("CN=second"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))

@@ -236,9 +236,15 @@ class TwoNodesIT {
                         "TIDEMARK_CLUSTER_URL",
                         "https://127.0.0.2:" + port));
         assertRefused("can't trust", Map.of("TIDEMARK_CLUSTER_CA", "none"));
-        assertRefused(
-                "cluster.ca",
-                Map.of("TIDEMARK_CLUSTER_CA", dir.resolve("missing.pem").toString()));
+        for (String file : List.of("missing.pem", "key.pem")) {
+            assertRefused(
+                    "cluster.ca: ",
+                    Map.of(
+                            "TIDEMARK_CLUSTER_URL",
+                            "auto",
+                            "TIDEMARK_CLUSTER_CA",
+                            dir.resolve(file).toString()));
+        }
         assertRefused("https needs", Map.of("TIDEMARK_HTTP_TLS_CERTIFICATE", "none", "TIDEMARK_HTTP_TLS_KEY", "none"));
     }
 
