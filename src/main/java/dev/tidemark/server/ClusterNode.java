@@ -211,16 +211,23 @@ final class ClusterNode implements Service {
         return trust.check(vertx, configuration.nodeUrl()).onComplete(checked -> {
             untrusted =
                     checked.succeeded() ? "" : String.valueOf(checked.cause().getMessage());
-            vertx.setTimer(
-                    TRUST_LOOK_MS,
-                    timer -> watchTrust(trust).onFailure(failure -> LOG.error("{}", failure.getMessage())));
+            later(TRUST_LOOK_MS, () -> watchTrust(trust).onFailure(failure -> LOG.error("{}", failure.getMessage())));
         });
     }
 
     private void watchFiles(Edges edges) {
-        vertx.setTimer(
+        later(
                 Edges.FILES_LOOK_MS,
-                timer -> vertx.executeBlocking(Executors.callable(edges::lookAtFiles), false)
+                () -> vertx.executeBlocking(Executors.callable(edges::lookAtFiles), false)
                         .onComplete(looked -> watchFiles(edges)));
+    }
+
+    /** Runs a task after a pause, unless the node is stopping by then. Its workers end before its timers do. */
+    private void later(long pauseMs, Runnable task) {
+        vertx.setTimer(pauseMs, timer -> {
+            if (!steps.areStopping()) {
+                task.run();
+            }
+        });
     }
 }
