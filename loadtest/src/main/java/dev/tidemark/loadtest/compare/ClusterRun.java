@@ -96,9 +96,8 @@ final class ClusterRun {
      * Makes the streams, each with another length. Otherwise all would be uploaded in the same turn, and the median would leave that work out.
      */
     private void create(Target target) throws IOException {
-        try (HttpConnections connections = connections(target)) {
-            for (int stream = 0; stream < STREAMS; stream++) {
-                Http http = own(connections, stream).all().get(0);
+        for (int stream = 0; stream < STREAMS; stream++) {
+            try (Http http = new Http(ports(target, stream).get(0))) {
                 byte[] batch = append(stream, Load.BATCHES.batch);
                 for (int events = 0; events <= stream * UPLOAD_EVENTS / STREAMS; events += Load.BATCHES.batch) {
                     Http.Answer unused = http.expect(201, batch);
@@ -198,17 +197,20 @@ final class ClusterRun {
 
     /** For each stream, connections to all servers that its requests go to. */
     private HttpConnections connections(Target target) throws IOException {
-        Deployment deployment = Objects.requireNonNull(deployments.get(target));
         List<Integer> ports = new ArrayList<>();
         for (int stream = 0; stream < STREAMS; stream++) {
-            ports.addAll(
-                    switch (target) {
-                        case OWNER -> List.of(deployment.ownerPort(name(stream)));
-                        case APART -> List.of(deployment.ports().get(stream % NODES));
-                        case SINGLE, ANY_NODE -> deployment.ports();
-                    });
+            ports.addAll(ports(target, stream));
         }
         return HttpConnections.open(ports);
+    }
+
+    private List<Integer> ports(Target target, int stream) throws IOException {
+        Deployment deployment = Objects.requireNonNull(deployments.get(target));
+        return switch (target) {
+            case OWNER -> List.of(deployment.ownerPort(name(stream)));
+            case APART -> List.of(deployment.ports().get(stream % NODES));
+            case SINGLE, ANY_NODE -> deployment.ports();
+        };
     }
 
     /** One sender for each stream. */
