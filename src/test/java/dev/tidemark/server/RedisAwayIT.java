@@ -37,8 +37,6 @@ class RedisAwayIT {
     private static final Duration BACK_MAX = Duration.ofSeconds(3);
     /** Refusals come within a second; the machine that runs the test takes some time, too. */
     private static final double REFUSED_MS_MAX = 1_300;
-    /** Slow rounds that are repeated, because other work on the machine can delay any one. Lost and repeated events count in those too. */
-    private static final int SLOW_ROUNDS_MAX = 2;
 
     private final List<AutoCloseable> toClose = new ArrayList<>();
 
@@ -63,11 +61,7 @@ class RedisAwayIT {
      * @param again from its return to the first append that succeeded
      * @param caughtUp from its return until the subscriber had all that was acknowledged by then, that first append included
      */
-    private record Figures(double refused, double again, double caughtUp) {
-        boolean areInTime() {
-            return refused < REFUSED_MS_MAX && Math.max(again, caughtUp) < BACK_MAX.toMillis();
-        }
-    }
+    private record Figures(double refused, double again, double caughtUp) {}
 
     @Test
     @Tag("R13")
@@ -118,14 +112,12 @@ class RedisAwayIT {
         toClose.add(0, server);
         assertEquals(201, server.api().append(STREAM, List.of("{\"n\":-1}")).status());
         List<Figures> all = new ArrayList<>();
-        List<Figures> slow = new ArrayList<>();
-        for (int round = 0; all.size() < ROUNDS; round++) {
+        for (int round = 0; round < ROUNDS; round++) {
             String stream = STREAM + round;
             assertEquals(201, server.api().append(stream, List.of("{\"n\":-1}")).status());
-            Figures figures = round(server, stream, outage);
-            System.out.printf(Locale.ROOT, "Redis %s for %d s, round %d: %s%n", name, SECONDS, round + 1, figures);
-            (figures.areInTime() ? all : slow).add(figures);
-            assertTrue(slow.size() <= SLOW_ROUNDS_MAX, () -> "too slow, in ms: " + slow);
+            all.add(round(server, stream, outage));
+            System.out.printf(
+                    Locale.ROOT, "Redis %s for %d s, round %d: %s%n", name, SECONDS, round + 1, all.get(round));
         }
         System.out.printf(
                 Locale.ROOT,
@@ -169,7 +161,9 @@ class RedisAwayIT {
             load.stop();
             List<OfferedLoad.Result> results = load.results();
             double refusedMs = refusals(results, awayNs, backNs);
-
+            assertTrue(againMs < BACK_MAX.toMillis(), "appends succeed again after " + againMs + " ms");
+            assertTrue(caughtUpMs < BACK_MAX.toMillis(), "the subscriber has all after " + caughtUpMs + " ms");
+            assertTrue(refusedMs < REFUSED_MS_MAX, "the slowest refusal took " + refusedMs + " ms");
             assertExactlyOnce(server, stream, follower, results);
             return new Figures(refusedMs, againMs, caughtUpMs);
         }
