@@ -268,18 +268,21 @@ public final class TierParts {
     private Future<?> upload() {
         return uploads.call(() -> {
             tier.upload.beat(required && parts.pressure.isOn());
-            for (LiveStream stream : parts.streams.view()) {
-                if (required && figures().isReached() && wasRescued(stream)) {
-                    tier.upload.now(source(stream, parts));
-                }
+            if (required && figures().isReached()) {
+                uploadUrgent();
             }
             return this;
         });
     }
 
-    /** True if the tier lacks events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
-    private boolean wasRescued(LiveStream stream) {
-        return !stream.id().generation().isAdopted() && stream.foldSoonThrough().isAfter(tier.safe(stream.id()));
+    /** Uploads events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
+    private void uploadUrgent() throws IOException {
+        for (LiveStream stream : parts.streams.view()) {
+            if (!stream.id().generation().isAdopted()
+                    && stream.foldSoonThrough().isAfter(tier.safe(stream.id()))) {
+                tier.upload.now(source(stream, parts));
+            }
+        }
     }
 
     /**
