@@ -134,6 +134,22 @@ class ShardIT {
     }
 
     @Test
+    void anOwnerThatCouldNotFenceTheOldOneDoesNotStart() throws IOException {
+        Host old = owner(1);
+        int epoch = 1;
+        for (String allowed : List.of("setname list", "setname kill", "list kill")) {
+            var unused =
+                    redis.ask(("ACL SETUSER default -client +client|" + allowed.replace(" ", " +client|")).split(" "));
+            long next = ++epoch;
+            String refusal =
+                    assertThrows(CompletionException.class, () -> owner(next)).getMessage();
+            assertTrue(refusal.contains("+client|kill"), refusal);
+        }
+        assertTrue(redis.ask("GET", OWNER_KEY).toString().contains("node-1"));
+        assertEquals(201, old.produce(0, "1").status());
+    }
+
+    @Test
     void theNextOwnerHasEverythingAndTheOldOneWritesNothingMore() throws IOException {
         Host old = new Host("old");
         old.start(1);

@@ -40,6 +40,9 @@ public final class PrefixOwner {
             Pattern.compile("(\\S*)(?: ([0-9a-f]{16})/(\\d{1,18})/(\\d{1,18}|-)(?= ))?(?:\\s(.*))?", Pattern.DOTALL);
     /** Id and name in a line of {@code CLIENT LIST}. */
     private static final Pattern CLIENT = Pattern.compile("(?m)^id=(\\d+) .*? name=(\\S*) ");
+    /** An id that no connection has. */
+    private static final String NO_CLIENT = Long.toString(Long.MAX_VALUE);
+
     /** Number of looks after which a beat that doesn't move is that of a dead process. */
     private static final int WATCHES = 6;
 
@@ -157,7 +160,11 @@ public final class PrefixOwner {
 
     /** Makes the prefix ours, whoever has it. Fails with {@link Kind#REFUSED} if somebody has it under our epoch or a later one. */
     Future<Void> take(RedisLink link) {
-        return name(link).compose(named -> get(link)).compose(found -> {
+        return name(link).compose(named -> checkFence(link)).compose(fit -> claimUntilOurs(link));
+    }
+
+    private Future<Void> claimUntilOurs(RedisLink link) {
+        return get(link).compose(found -> {
             if (found.token.equals(token)) {
                 return settle(found, link);
             }
@@ -166,7 +173,7 @@ public final class PrefixOwner {
             }
             return forgetStreams(found, link)
                     .compose(forgotten -> claim(found, link))
-                    .compose(now -> take(link));
+                    .compose(now -> claimUntilOurs(link));
         });
     }
 
@@ -262,8 +269,9 @@ public final class PrefixOwner {
 
     // ---- connections of others
 
-    // Redis may forbid CLIENT. The beat still protects us then: a paused process that goes on sees within a second that
-    // the prefix isn't its own any more.
+    // Redis may forbid CLIENT. The beat still protects a single server then: a paused process that goes on sees within
+    // a second that the prefix isn't its own any more. That is too late for a chosen owner, whose predecessor may be
+    // at work.
 
     /** Start of the names of all connections from our data directory and its copies. */
     private String names(RedisLink link) {
@@ -275,17 +283,41 @@ public final class PrefixOwner {
         return link.ask(name).mapEmpty();
     }
 
+    /** Refuses a chosen owner before its claim, unless Redis shows named connections and lets us end them. */
+    private Future<Void> checkFence(RedisLink link) {
+        if (!isChosen()) {
+            return link.context().succeededFuture();
+        }
+        Future<@Nullable Response> list = list(link);
+        return kill(NO_CLIENT, link)
+                .compose(killed -> list.compose(
+                        clients -> killed != null && String.valueOf(clients).contains(token)
+                                ? link.context().succeededFuture()
+                                : noFence(link)));
+    }
+
+    private static Future<Void> noFence(RedisLink link) {
+        return link.context()
+                .failedFuture(
+                        new LiveLogException(
+                                Kind.REFUSED,
+                                "redis.url: a cluster needs the commands CLIENT SETNAME, CLIENT LIST and CLIENT KILL, or two nodes could write the"
+                                        + " same stream; allow them (ACL SETUSER name +client|setname +client|list +client|kill), and use no proxy"));
+    }
+
+    private static Future<@Nullable Response> list(RedisLink link) {
+        return link.ask(Request.cmd(Command.CLIENT).arg("LIST"));
+    }
+
+    private static Future<@Nullable Response> kill(String client, RedisLink link) {
+        return link.ask(Request.cmd(Command.CLIENT).arg("KILL").arg("ID").arg(client));
+    }
+
     /** Ends the connections of the previous owner, and those of any process on a copy of our directory. */
     private Future<Void> endOthers(RedisLink link) {
         return others(link)
                 .compose(others -> Future.join((others == null ? List.<String>of() : others)
-                        .stream()
-                                .map(client -> Request.cmd(Command.CLIENT)
-                                        .arg("KILL")
-                                        .arg("ID")
-                                        .arg(client))
-                                .map(kill -> link.ask(kill))
-                                .toList()))
+                        .stream().map(client -> kill(client, link)).toList()))
                 .compose(ended -> others(link))
                 .map(left -> {
                     alone = left != null && left.isEmpty();
@@ -295,7 +327,7 @@ public final class PrefixOwner {
 
     /** Ids of the connections of others; null if Redis doesn't tell. */
     private Future<@Nullable List<String>> others(RedisLink link) {
-        return link.ask(Request.cmd(Command.CLIENT).arg("LIST"))
+        return list(link)
                 .map(list -> list == null
                         ? null
                         : CLIENT.matcher(list.toString())
