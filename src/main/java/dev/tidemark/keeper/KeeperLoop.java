@@ -18,6 +18,9 @@ public final class KeeperLoop {
     private static final long LATE_NS = 80_000_000;
     /** Speed that even the slowest disk under Redis is expected to have. */
     private static final long LIVE_LOG_BYTES_PER_MS = 2 << 10;
+    /** Appends that are sent within this time may share one write to Redis's disk. */
+    private static final long BURST_NS = 50_000_000;
+
     /** Factor by which an append waits longer for a busy Redis than for a silent one. */
     private static final int BUSY_FACTOR = 10;
 
@@ -39,6 +42,12 @@ public final class KeeperLoop {
     private long backoffNs = BACKOFF_NS_MIN;
     /** Time at which Redis last answered an append. */
     private long answeredNs;
+
+    /** Time of the first append since that answer; null if there was none. */
+    private @Nullable Long askedNs;
+
+    /** Bytes that Redis may have to write before its next answer. */
+    private long bytesAhead;
 
     private volatile String trouble = "";
     /** Latest time at which the loop should run again. */
@@ -107,6 +116,7 @@ public final class KeeperLoop {
             return;
         }
         appender = connection;
+        askedNs = null;
         if (!trouble.isEmpty()) {
             LOG.info("connected to the live log");
         }
@@ -142,6 +152,23 @@ public final class KeeperLoop {
     /** Notes that Redis has answered an append. */
     public void answered() {
         answeredNs = clock.monotonicNs();
+        askedNs = null;
+        bytesAhead = bytesInFlight();
+    }
+
+    /** Notes that an append was sent to Redis. */
+    public void asked() {
+        long nowNs = clock.monotonicNs();
+        if (askedNs == null) {
+            askedNs = nowNs;
+        }
+        if (nowNs - askedNs <= BURST_NS) {
+            bytesAhead = bytesInFlight();
+        }
+    }
+
+    private long bytesInFlight() {
+        return appender == null ? 0 : appender.bytesInFlight();
     }
 
     /** Notes why a stripe couldn't be opened, or couldn't resume. */
@@ -153,11 +180,10 @@ public final class KeeperLoop {
 
     /**
      * Longest time that Redis may need for the next answer. The time grows with the bytes in flight, or a busy disk would pass for a dead
-     * Redis.
+     * Redis. Appends that follow during the silence add nothing, or a high load would hide a dead Redis.
      */
     public long silentMsMax() {
-        long bytes = appender == null ? 0 : appender.bytesInFlight();
-        return limits.resumeMs() + bytes / LIVE_LOG_BYTES_PER_MS;
+        return limits.resumeMs() + Math.min(bytesAhead, bytesInFlight()) / LIVE_LOG_BYTES_PER_MS;
     }
 
     /** True if Redis has answered no append for so long that it counts as silent. */

@@ -492,4 +492,17 @@ class KeeperTest {
         world.pass(1_000);
         assertEquals("unknown", problem(small).fields().get("stored"), "a silent Redis is told of within a second");
     }
+
+    @Test
+    void furtherAppendsDoNotHideASilentRedis() {
+        KeeperWorld world = new KeeperWorld(Map.of());
+        world.open();
+        world.liveLog.holdReplies(Command.APPEND);
+        Future<Appends.Appended> first = world.append(1);
+        for (int i = 0; i < 10; i++) {
+            world.pass(100);
+            var unused = world.append(List.of(NewEvent.json(new byte[512 << 10])));
+        }
+        assertEquals("unknown", problem(first).fields().get("stored"));
+    }
 }

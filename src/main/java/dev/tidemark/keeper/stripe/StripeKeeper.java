@@ -137,6 +137,7 @@ public final class StripeKeeper extends StripeOwner {
                             failed(append, answer.cause());
                         }
                     }));
+            loop.asked();
         } else {
             // The append was refused, or waits: for ids, or for what is known of its producer.
             restoreProducers();
