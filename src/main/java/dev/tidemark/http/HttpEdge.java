@@ -296,6 +296,9 @@ public final class HttpEdge extends VerticleBase {
         awaitQuiet(quiet, clock.monotonicNs());
         return quiet.future().eventually(() -> {
             follow.kill();
+            if (front != null) {
+                front.kill();
+            }
             return server == null ? Future.succeededFuture() : server.close();
         });
     }

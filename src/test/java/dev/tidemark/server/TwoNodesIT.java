@@ -166,21 +166,26 @@ class TwoNodesIT {
         }
     }
 
-    private static String firstMessage(Server node, String shown) throws Exception {
-        CompletableFuture<String> message = new CompletableFuture<>();
-        WebSocket socket = client.newWebSocketBuilder()
+    private static WebSocket subscribe(Server node, String stream, String shown, WebSocket.Listener listener) {
+        return client.newWebSocketBuilder()
+                .connectTimeout(Duration.ofSeconds(10))
                 .subprotocols("tidemark.v1", "bearer." + shown)
                 .header("Origin", node.url())
                 .buildAsync(
-                        URI.create(node.url().replace("https", "wss") + "/v1/streams/%c3%a4%2fb/subscribe"),
-                        new WebSocket.Listener() {
-                            @Override
-                            public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
-                                message.complete(text.toString());
-                                return message;
-                            }
-                        })
-                .get(10, TimeUnit.SECONDS);
+                        URI.create(node.url().replace("https", "wss") + "/v1/streams/" + stream + "/subscribe"),
+                        listener)
+                .join();
+    }
+
+    private static String firstMessage(Server node, String shown) throws Exception {
+        CompletableFuture<String> message = new CompletableFuture<>();
+        WebSocket socket = subscribe(node, "%c3%a4%2fb", shown, new WebSocket.Listener() {
+            @Override
+            public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+                message.complete(text.toString());
+                return message;
+            }
+        });
         try {
             return message.get(10, TimeUnit.SECONDS);
         } finally {
@@ -268,10 +273,14 @@ class TwoNodesIT {
             }
             for (int round = 0; round < ROUNDS; round++) {
                 Waiting.ms(300);
+                List<Future<Integer>> closeCodes = List.of(closeCode(second, "one-a"), closeCode(second, "one-b"));
                 Future<?> stopped = threads.submit(second::stop);
                 Waiting.ms(500);
                 other = first;
                 stopped.get();
+                for (Future<Integer> code : closeCodes) {
+                    assertEquals(4000, code.get(10, TimeUnit.SECONDS));
+                }
                 assertEquals(2, send(200, to(first, "/metrics")).split("# TYPE tidemark_streams ", -1).length);
                 join();
                 other = second;
@@ -286,6 +295,19 @@ class TwoNodesIT {
         } finally {
             threads.shutdownNow();
         }
+    }
+
+    /** Subscribes, and gives the code with which the WebSocket is closed later. */
+    private static Future<Integer> closeCode(Server node, String stream) {
+        CompletableFuture<Integer> closed = new CompletableFuture<>();
+        var unused = subscribe(node, stream, token, new WebSocket.Listener() {
+            @Override
+            public CompletionStage<?> onClose(WebSocket from, int code, String reason) {
+                closed.complete(code);
+                return closed;
+            }
+        });
+        return closed;
     }
 
     private Server nodeFor(String stream) {

@@ -95,7 +95,7 @@ public record ProblemJson(
     }
 
     /** The WebSocket close code of a kind. */
-    static short closeCode(Kind kind) {
+    public static short closeCode(Kind kind) {
         return switch (kind) {
             case CLOCK, UNAVAILABLE -> 4000;
             case OVERLOADED, TOO_MANY_KEYS, TOO_MANY_PRODUCERS -> 4001;

@@ -19,6 +19,8 @@ public final class WebSocketFrames {
     public static final int HEAD_MAX = 10;
 
     private static final int FINAL_TEXT = 0x81;
+    private static final int FINAL_CLOSE = 0x88;
+    private static final int MASKED = 0x80;
     private static final int COMPRESSED = 0x40;
     private static final int SHORT_MAX = 125;
     private static final int TWO_BYTES = 126;
@@ -41,6 +43,13 @@ public final class WebSocketFrames {
     /** Writes the head of a text frame. */
     public static void writeTextHead(ByteBuf out, int payloadLength) {
         writeHead(out, FINAL_TEXT, payloadLength);
+    }
+
+    /** A close frame as a client sends it. Its mask is 0, which leaves the code as it is. */
+    public static byte[] closeOfClient(short code) {
+        return new byte[] {
+            (byte) FINAL_CLOSE, (byte) (MASKED | Short.BYTES), 0, 0, 0, 0, (byte) (code >> 8), (byte) code
+        };
     }
 
     /** Skips a head that {@link #writeTextHead} wrote, and returns the length of the payload behind it. */

@@ -3,6 +3,8 @@ package dev.tidemark.http.forward;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.follow.WebSocketFrames;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
@@ -12,6 +14,7 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request on its way to the owner of its shard, and the answer on its way back. The request is sent again only if it is a read, or if
@@ -30,6 +33,9 @@ final class ForwardedRequest {
     /** Time for a client to take the last frames of a WebSocket that the owner has closed. */
     private static final long LAST_FRAMES_MS = 5_000;
 
+    /** Close code that tells a client to reconnect with its cursor. */
+    private static final short COME_AGAIN = ProblemJson.closeCode(Problem.Kind.UNAVAILABLE);
+
     private final Exchange exchange;
     private final HttpServerResponse response;
     private final int shard;
@@ -39,6 +45,9 @@ final class ForwardedRequest {
     private final boolean follows;
     private final long untilNs;
     private Buffer body;
+
+    /** Asks the owner to end a subscription behind its last whole message. Null before the subscription begins, and once that was asked. */
+    private @Nullable Runnable askForEnd;
 
     /**
      * @param followers has this request for as long as it is a subscription under way
@@ -159,6 +168,15 @@ final class ForwardedRequest {
         }
     }
 
+    /** Ends a subscription in order. May be called again and again. */
+    void end() {
+        Runnable ask = askForEnd;
+        askForEnd = null;
+        if (ask != null) {
+            ask.run();
+        }
+    }
+
     /** Ends the client's connection at once. */
     void cut() {
         followers.remove(this);
@@ -216,11 +234,10 @@ final class ForwardedRequest {
         relay(answer, response);
         if (follows) {
             followers.add(this);
-            Runnable tellOwner =
-                    () -> NodeConnections.endOutput(answer.request().connection());
-            exchange.onInputEnd = tellOwner;
+            askForEnd = () -> NodeConnections.endOutput(answer.request().connection());
+            exchange.onInputEnd = this::end;
             if (exchange.peer.intake.inputEnded) {
-                tellOwner.run();
+                end();
             }
         }
         answer.end().onComplete(ended -> {
@@ -250,8 +267,15 @@ final class ForwardedRequest {
                             relay(client.exceptionHandler(failure -> cut()), owner);
                             relay(owner.exceptionHandler(failure -> cut()), client);
                             owner.endHandler(ended -> client.close()).resume();
+                            askForEnd = () -> closeAsClient(client, owner);
                         },
                         failure -> cut());
+    }
+
+    /** Only the owner knows where its frames end. So it gets a close frame in the client's name, and its echo tells the client. */
+    private static void closeAsClient(NetSocket client, NetSocket owner) {
+        client.handler(dropped -> {});
+        owner.write(Buffer.buffer(WebSocketFrames.closeOfClient(COME_AGAIN)));
     }
 
     /** Passes on what comes, as fast as it is taken. The bytes that wait meanwhile count as the client's. */

@@ -165,8 +165,13 @@ public final class Front {
         return oldest.isPresent();
     }
 
-    /** Ends all forwarded subscriptions. Their clients resume at another node. */
+    /** Ends all forwarded subscriptions in order. Their clients resume at another node. */
     public void stop() {
+        List.copyOf(followers).forEach(ForwardedRequest::end);
+    }
+
+    /** Cuts the forwarded subscriptions that are still there. */
+    public void kill() {
         List.copyOf(followers).forEach(ForwardedRequest::cut);
     }
 }
