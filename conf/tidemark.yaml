@@ -89,7 +89,8 @@ redis:
   # redis-cli -s DATA/redis/redis.sock. (--redis)
   url: none
   # An event is acknowledged only when so many replicas of that Redis have it, too. 0 to 10.
-  replicas: 0
+  # auto: 1 in a cluster, else 0.
+  replicas: auto
   # While there have been fewer replicas for 3 seconds:
   #   accept  events are acknowledged without, and archived at once
   #   refuse  appends get status 503

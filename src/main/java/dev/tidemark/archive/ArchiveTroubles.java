@@ -35,7 +35,7 @@ public final class ArchiveTroubles {
 
     private final List<Trouble> troubles = new CopyOnWriteArrayList<>();
 
-    ArchiveTroubles() {}
+    public ArchiveTroubles() {}
 
     /** All known troubles, oldest first. */
     public List<Trouble> all() {

@@ -54,7 +54,10 @@ final class ServeCommand implements Runnable {
     @Option(names = "--standby", description = "Wait while another server has the data directory, instead of refusing.")
     private boolean standby;
 
-    @Option(names = "--take-prefix", description = "Take over a Redis prefix that another data directory owned.")
+    @Option(
+            names = "--take-prefix",
+            description =
+                    "Take over a Redis prefix that another data directory owned, or give a cluster a new, empty Redis.")
     private boolean takePrefix;
 
     @Override

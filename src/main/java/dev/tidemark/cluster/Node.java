@@ -60,6 +60,8 @@ public final class Node implements ShardMap {
     private final Members members;
     private final Owners owners;
     private final HostedShards hosted;
+    private final ShardHost host;
+    final Fitness fitness = new Fitness();
     /** Shards that this node is asking for. */
     private final Set<Integer> taking = new HashSet<>();
 
@@ -84,6 +86,7 @@ public final class Node implements ShardMap {
         this.options = options;
         this.id = options.id();
         this.table = table;
+        this.host = host;
         this.probe = probe;
         this.loop = loop;
         this.clock = clock;
@@ -140,12 +143,13 @@ public final class Node implements ShardMap {
         changed = false;
         cancelNext.run();
         boolean gone = leaving && hosted.isEmpty();
+        long askedMs = clock.wallMs();
         table.beat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
                     beating = false;
                     try {
                         if (done.succeeded()) {
-                            heard(done.result());
+                            heard(done.result(), askedMs);
                         } else {
                             LOG.debug("The cluster's table can't be read", done.cause());
                             if (leaving) {
@@ -178,7 +182,7 @@ public final class Node implements ShardMap {
     }
 
     private NodeLine line() {
-        boolean accepting = !leaving && !hosted.failedLately();
+        boolean accepting = !leaving && fitness.isFit() && !hosted.failedLately();
         return new NodeLine(options.url(), accepting, hosted.serving(), hosted.changing(), hosted.prepared(), offer);
     }
 
@@ -186,7 +190,8 @@ public final class Node implements ShardMap {
         return clock.monotonicNs() / 1_000_000;
     }
 
-    private void heard(Rows rows) {
+    private void heard(Rows rows, long askedMs) {
+        fitness.look(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.wallMs()), nowMs());
         members.heard(rows.nodes(), nowMs());
         owners.heard(rows);
         restoreRows(rows);
@@ -237,7 +242,7 @@ public final class Node implements ShardMap {
             startGiven();
             renewSpent();
             takeOwnerless();
-            hosted.prepare(offered());
+            hosted.prepare(fitness.isFit() ? offered() : Map.of());
         }
         giveOneAway();
         publish();
@@ -275,21 +280,23 @@ public final class Node implements ShardMap {
     private void renewSpent() {
         for (int shard = 0; shard < options.shards(); shard++) {
             if (isMine(shard) && hosted.isSpent(shard, owners.of(shard).epoch())) {
-                String other =
-                        hosted.failedLately() ? owners.placement().without(id).least() : null;
+                String other = hosted.failedLately() || !fitness.isFit()
+                        ? owners.placement().without(id).least()
+                        : null;
                 assign(shard, other == null ? id : other);
             }
         }
     }
 
-    /** Takes shards without an owner: those whose turn is ours, and one of those that nobody else has taken in time. */
+    /** Takes shards without an owner: those whose turn is ours, and one of those that nobody else has taken in time. An unfit node is the last resort. */
     private void takeOwnerless() {
         List<Integer> ownerless = owners.ownerless();
         Map<Integer, String> turns = owners.placement().deal(ownerless);
         boolean late = false;
         for (int shard : ownerless) {
-            boolean ours = id.equals(turns.get(shard));
-            if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
+            boolean ours = fitness.isFit() && id.equals(turns.get(shard));
+            boolean overdue = owners.ownerlessForMs(shard) >= TURN_MS && (fitness.isFit() || turns.isEmpty());
+            if ((ours || (!late && overdue)) && !hosted.has(shard)) {
                 late |= !ours;
                 assign(shard, id);
             }
@@ -337,14 +344,14 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Moves one shard to another node if this node leaves, or if that makes the spread more even. The shard is flushed and offered first, and
+     * Moves one shard to another node if this node leaves or is unfit, or if that makes the spread more even. The shard is flushed and offered first, and
      * served here until the other node is prepared. The next one follows when nothing else changes hands. So each is away only briefly.
      */
     private void giveOneAway() {
         NodeLine.Offer before = offer;
         offer = null;
         Placement placement = owners.placement();
-        String target = leaving ? placement.without(id).least() : placement.receiver(id);
+        String target = leaving || !fitness.isFit() ? placement.without(id).least() : placement.receiver(id);
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
             hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
         } else if (target != null

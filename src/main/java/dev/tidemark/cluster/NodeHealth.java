@@ -73,9 +73,12 @@ public final class NodeHealth implements Health {
         } else if (!away.isEmpty()) {
             status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
             detail += "; no node that it reaches serves " + away;
-        } else if (!trouble.get().isEmpty()) {
-            status = Status.WARNING;
-            detail += "; " + trouble.get();
+        }
+        for (String warning : List.of(trouble.get(), node.fitness.warning())) {
+            if (!warning.isEmpty()) {
+                status = status == Status.OK ? Status.WARNING : status;
+                detail += "; " + warning;
+            }
         }
         Check before = cluster;
         Check now = new Check("cluster", status, detail, before.status() == status ? before.sinceMs() : clock.wallMs());

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *    │    │                    │         │       │   └ offered shards whose start it has prepared, with their next epochs
  *    │    │                    │         │       └ shards that it starts or stops just now
  *    │    │                    │         └ shards that it serves, each with its epoch; - if there are none
- *    │    │                    └ or closed: it gets no more shards, because it leaves, or failed to start one
+ *    │    │                    └ or closed: it gets no more shards, because it leaves, is unfit, or failed to start one
  *    │    └ its cluster.url
  *    └ number of the heartbeat
  * </pre>

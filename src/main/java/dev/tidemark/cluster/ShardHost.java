@@ -16,6 +16,9 @@ public interface ShardHost {
     /** True if the server of a served shard has lost Redis or the tier to another server for good. Asked at every heartbeat. */
     boolean isFenced(int shard);
 
+    /** The reason why servers can't work well here, such as a full disk; empty if there is none. Asked at every heartbeat. */
+    String trouble();
+
     /** Stops the server. In order: open appends are answered first. Otherwise another node has it already, and nothing is saved. */
     Future<Void> stop(int shard, boolean inOrder);
 }

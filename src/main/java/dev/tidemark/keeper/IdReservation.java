@@ -126,6 +126,16 @@ public final class IdReservation {
     /** The frontiers of this process's streams, for a clean stop, once all appends are answered. */
     public Stop stop(Collection<? extends LiveStream> streams) {
         long stoppedMs = clock.wallMs();
+        return new Stop(stoppedMs, frontiersAfter(stoppedMs, streams), true);
+    }
+
+    /** The same for a successor on another machine. All frontiers are named, because the clock there may be behind. */
+    public Stop handOver(Collection<? extends LiveStream> streams) {
+        return new Stop(clock.wallMs(), frontiersAfter(0, streams), false);
+    }
+
+    /** The frontiers that are further than a stop at {@code stoppedMs} would tell. */
+    private Map<StreamId, Position> frontiersAfter(long stoppedMs, Collection<? extends LiveStream> streams) {
         Stop plain = new Stop(stoppedMs, Map.of());
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (LiveStream stream : streams) {
@@ -140,7 +150,7 @@ public final class IdReservation {
                 }
             }
         }
-        return new Stop(stoppedMs, frontiers);
+        return frontiers;
     }
 
     /**
@@ -148,12 +158,18 @@ public final class IdReservation {
      *
      * @param ms time of the stop
      * @param frontiers frontiers that were further than {@code ms} and the stream's window tell
+     * @param folded false if a shard was handed over: its newest events are only in Redis
      */
-    public record Stop(long ms, Map<StreamId, Position> frontiers) {
+    public record Stop(long ms, Map<StreamId, Position> frontiers, boolean folded) {
         public static final Stop NONE = new Stop(0, Map.of());
 
         public Stop {
             frontiers = Map.copyOf(frontiers);
+        }
+
+        /** A stop with everything folded. */
+        public Stop(long ms, Map<StreamId, Position> frontiers) {
+            this(ms, frontiers, true);
         }
 
         /** The latest time of a frontier. */
@@ -168,8 +184,8 @@ public final class IdReservation {
     }
 
     /** True if the predecessor stopped with everything folded and nothing on its way. */
-    public boolean isCleanStart() {
-        return cleanStart;
+    public boolean isAllFolded() {
+        return cleanStart && stop.folded();
     }
 
     /** A time: streams whose last known event is older may have lost later ones. */

@@ -17,8 +17,9 @@ public interface ClusterTable {
      *
      * @param nodes the line of each node
      * @param shards the owner of each shard that ever had one
+     * @param timeMs Redis's time of day, Unix milliseconds
      */
-    record Rows(Map<String, String> nodes, Map<Integer, Owner> shards) {}
+    record Rows(Map<String, String> nodes, Map<Integer, Owner> shards, long timeMs) {}
 
     /**
      * The owner of a shard.

@@ -72,6 +72,11 @@ public record LiveLogKeys(String prefix) {
         return prefix + ":shards";
     }
 
+    /** Key of a cluster's id, which its tier has too. */
+    public String cluster() {
+        return prefix + ":cluster";
+    }
+
     /** Key of a stripe's live log. */
     public String live(StripeId stripe) {
         return tag(stripe) + ":live";

@@ -1,6 +1,7 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.Node;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
@@ -19,6 +20,7 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -26,7 +28,10 @@ import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -131,16 +136,50 @@ final class ClusterNode implements Service {
         String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with " + node.shards()
                 + " shards, checksum of the secret "
                 + (configuration.get(ConfigurationKey.CLUSTER_SECRET).hashCode() & 0xffff);
+        return identify(table, address, () -> agree(table, terms, redis.keys().owner()))
+                .map(node);
+    }
+
+    private static Future<?> agree(RedisClusterTable table, String terms, String key) {
         return table.agree(terms).map(agreed -> {
             if (!agreed.equals(terms)) {
                 throw new IllegalStateException("cluster.name, cluster.shards and cluster.secret: this node is set to '"
                         + terms + "', but the Redis prefix belongs to '" + agreed
                         + "'; use the settings of the other nodes, or another redis.prefix and tier.url."
-                        + " To change the secret, stop all nodes and delete the key "
-                        + redis.keys().owner());
+                        + " To change the secret, stop all nodes and delete the key " + key);
             }
-            return node;
+            return agreed;
         });
+    }
+
+    /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
+    private Future<?> identify(RedisClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
+        ClusterIdentity ours = new ClusterIdentity(
+                UUID.randomUUID().toString(),
+                configuration.get(ConfigurationKey.CLUSTER_NAME),
+                configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")");
+        StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
+        return inTier(() -> ClusterIdentity.read(tier.open()))
+                .compose(stored -> table.id()
+                        .compose(known -> {
+                            stored.ifPresent(cluster -> cluster.admit(
+                                    ours.withId(known), configuration.start().takePrefix()));
+                            return agreed.get();
+                        })
+                        .compose(same -> table.identify(stored.orElse(ours).id()))
+                        .compose(id -> stored.isPresent()
+                                ? Future.succeededFuture(id)
+                                : inTier(() -> {
+                                    ours.withId(id).write(tier.open(), configuration.get(ConfigurationKey.DATA));
+                                    return id;
+                                })));
+    }
+
+    private <T> Future<T> inTier(Callable<T> step) {
+        return TierParts.onWorker(vertx, step)
+                .recover(failure -> Future.failedFuture(new StartException(
+                        "tier.url: a node needs the tier to start, but " + failure.getMessage(), failure)));
     }
 
     /** Everything behind the node's two ports. */
@@ -149,6 +188,7 @@ final class ClusterNode implements Service {
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
         Edges edges = new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
+        shards.disk.look();
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
         Health health = new NodeHealth(
                 vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, () -> untrusted, clock);
@@ -218,7 +258,12 @@ final class ClusterNode implements Service {
     private void watchFiles(Edges edges) {
         later(
                 Edges.FILES_LOOK_MS,
-                () -> vertx.executeBlocking(Executors.callable(edges::lookAtFiles), false)
+                () -> vertx.executeBlocking(
+                                Executors.callable(() -> {
+                                    shards.disk.look();
+                                    edges.lookAtFiles();
+                                }),
+                                false)
                         .onComplete(looked -> watchFiles(edges)));
     }
 

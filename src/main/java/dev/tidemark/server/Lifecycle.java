@@ -18,6 +18,7 @@ import dev.tidemark.server.config.TestClock;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.TierOwner;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -27,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +41,9 @@ final class Lifecycle implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
     private static final long LOCK_RETRY_MS = 500;
     private static final long QUIET_LOOK_MS = 10;
+
+    /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
+    private static final long HAND_OVER_MS = 200;
 
     private final Vertx vertx;
     private final Configuration configuration;
@@ -115,7 +120,7 @@ final class Lifecycle implements Service {
                 .toList();
         return Future.join(folds)
                 .transform(folded -> Objects.requireNonNull(running.tier).uploadAll())
-                .mapEmpty();
+                .compose(uploaded -> tierAnswers(running));
     }
 
     /** Leaves Redis to the next owner of a shard, once every append is answered. */
@@ -129,8 +134,22 @@ final class Lifecycle implements Service {
                     }
                     running.fold.end();
                     Objects.requireNonNull(running.tier).end();
-                    return running.found.live().close();
+                    return writeHandOver(running)
+                            .transform(written -> running.found.live().close());
                 });
+    }
+
+    /** Tells the next owner where ids and frontiers stand. Without that, the next owner goes on at H, as after a kill. */
+    private Future<Void> writeHandOver(Assembly running) {
+        if (running.streams.view().stream().anyMatch(LiveStream::hasLossAtEnd)) {
+            return Future.succeededFuture();
+        }
+        Assembly.Found found = running.found;
+        ReservationFile file = found.data().reservation();
+        IdReservation.Stop stop = found.ids().handOver(running.streams.view());
+        return holder(found.live())
+                .compose(holder -> found.live().liveLog().reserve(file.format(stopped(found.ids(), stop, holder))))
+                .timeout(HAND_OVER_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Runs a task that blocks. */
@@ -200,7 +219,7 @@ final class Lifecycle implements Service {
         return LiveLogParts.open(vertx, configuration, data, clock).compose(live -> {
             steps.undoBy(live::close);
             return live.liveLog()
-                    .countReplicas()
+                    .confirmClaim()
                     .compose(counted -> shardData().fill(data, live.liveLog()))
                     .compose(steps::unlessStopping)
                     .compose(tierOwner -> vertx.executeBlocking(() -> {
@@ -259,7 +278,7 @@ final class Lifecycle implements Service {
         ids.begin();
         steps.undoBy(() -> blocking(() -> {
             archive.close();
-            writeDown(ids, file, redis, before.lostBelowMs());
+            writeDown(ids, file, redis);
         }));
         return new Assembly.Found(
                 data, live, records, listing, archive, ids, Edges.access(vertx, configuration, clock), tierOwner);
@@ -276,13 +295,16 @@ final class Lifecycle implements Service {
     }
 
     /** Writes down that the server stopped in order, if nothing is left unfolded. */
-    private void writeDown(IdReservation ids, ReservationFile file, String redis, long lostBelowMs) {
+    private void writeDown(IdReservation ids, ReservationFile file, String redis) {
         StreamDirectory streams = folded;
         if (streams != null) {
-            long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
-            IdReservation.Stop stop = ids.stop(streams.view());
-            file.write(new ReservationFile.Reservation(highMs, true, redis, stop.ms(), lostBelowMs, stop.frontiers()));
+            file.write(stopped(ids, ids.stop(streams.view()), redis));
         }
+    }
+
+    private static ReservationFile.Reservation stopped(IdReservation ids, IdReservation.Stop stop, String redis) {
+        long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
+        return new ReservationFile.Reservation(highMs, true, redis, stop.ms(), ids.lostBelowMs(), stop.frontiers());
     }
 
     private Future<Void> run(Assembly.Found found) {

@@ -90,7 +90,7 @@ public record LiveLogParts(
                         configuration.get(ConfigurationKey.REDIS_ALLOW_VOLATILE),
                         configuration.get(ConfigurationKey.REDIS_ALLOW_EVICTION))
                 .withReplicas(
-                        configuration.get(ConfigurationKey.REDIS_REPLICAS),
+                        configuration.replicas(),
                         configuration
                                 .get(ConfigurationKey.REDIS_REPLICAS_MISSING)
                                 .equals("refuse"))

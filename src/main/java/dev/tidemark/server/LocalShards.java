@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.ShardHost;
 import dev.tidemark.http.Backend;
@@ -7,6 +8,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.health.DiskWatch;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -38,6 +40,9 @@ final class LocalShards implements ShardHost {
     private final Configuration configuration;
     private final Clock clock;
 
+    /** The disk of all shards. The node looks at it now and then. */
+    final DiskWatch disk;
+
     /** The newest server of each shard, from its preparation to its stop. */
     private final Map<Integer, Shard> shards = new ConcurrentHashMap<>();
 
@@ -51,6 +56,8 @@ final class LocalShards implements ShardHost {
         this.vertx = vertx;
         this.configuration = configuration;
         this.clock = clock;
+        Path data = configuration.get(ConfigurationKey.DATA);
+        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
     }
 
     /** The server of a shard under one epoch. */
@@ -61,6 +68,9 @@ final class LocalShards implements ShardHost {
 
         /** Completes when nothing works in the shard's directories any more: no earlier server, and no preparation. */
         private Future<Void> prepared = Future.succeededFuture();
+
+        /** True if the last flush reached the tier. */
+        private volatile boolean flushed;
 
         Shard(Configuration own) {
             epoch = own.start().epoch();
@@ -105,7 +115,8 @@ final class LocalShards implements ShardHost {
         Shard shard = Objects.requireNonNull(shards.get(number));
         return vertx.timer(REST_MS)
                 .compose(rested -> shard.call(Lifecycle::flush))
-                .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS);
+                .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS)
+                .andThen(done -> shard.flushed = done.succeeded());
     }
 
     @Override
@@ -143,6 +154,11 @@ final class LocalShards implements ShardHost {
         return server(number).isFenced();
     }
 
+    @Override
+    public String trouble() {
+        return disk.failure();
+    }
+
     /** The server of a served shard. */
     Lifecycle server(int number) {
         return Objects.requireNonNull(shards.get(number)).server;
@@ -154,9 +170,13 @@ final class LocalShards implements ShardHost {
         Shard shard = Objects.requireNonNull(shards.remove(number));
         Future<Void> released = inOrder ? shard.call(Lifecycle::release) : Future.succeededFuture();
         Future<Void> stopped = released.transform(ended -> shard.call(Lifecycle::stop));
+        // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
+        boolean handedOver = inOrder && shard.flushed;
         // A future of its own, because a composed one would keep the server in memory.
         Promise<Void> gone = Promise.promise();
-        stopped.eventually(() -> vertx.undeploy(shard.deploymentID())).onComplete(gone);
+        stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
+                .compose(ended -> handedOver ? remove(shard.data) : Future.succeededFuture())
+                .onComplete(gone);
         stops.put(number, gone.future());
         return inOrder ? released : stopped;
     }

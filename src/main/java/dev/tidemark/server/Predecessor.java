@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * from different times: perhaps a disk was restored, or Redis lost its newest part.
  *
  * @param startMs time at which ids go on, Unix milliseconds
- * @param clean true if the previous server stopped with everything folded
+ * @param clean true if the previous server stopped in order
  * @param stop positions of the streams when that server stopped
  * @param lostBelowMs events that were acknowledged before this time may be lost behind the last one found, Unix milliseconds; 0 if none may
  *     be lost
@@ -44,17 +44,18 @@ record Predecessor(long startMs, boolean clean, IdReservation.Stop stop, long lo
         long startMs = older ? IdReservation.above(Math.max(left.highMs(), archived.ms()), clock) : left.highMs();
         String doubt = older
                 ? "the archive is newer than the rest of the data directory"
-                : doubt(left, redis, acknowledged, file.hadAcknowledgements());
+                : doubt(left, redis, acknowledged, file);
         long lostBelowMs = left.lostBelowMs();
         // A Redis that has been running since then has lost nothing.
-        if (!doubt.isEmpty() && left.doubts(redis.runId())) {
+        boolean doubted = !doubt.isEmpty() && left.doubts(redis.runId());
+        if (doubted) {
             LOG.warn("{}, and Redis was restarted: what was acknowledged last may be lost", doubt);
             lostBelowMs = Math.max(lostBelowMs, startMs);
         }
         return new Predecessor(
                 startMs,
-                left.clean() && !older,
-                new IdReservation.Stop(left.stoppedMs(), left.frontiers()),
+                left.clean() && !older && !doubted,
+                new IdReservation.Stop(left.stoppedMs(), left.frontiers(), !file.isRestored()),
                 IdReservation.believable(lostBelowMs, clock),
                 acknowledged.isExact() && !older);
     }
@@ -72,11 +73,11 @@ record Predecessor(long startMs, boolean clean, IdReservation.Stop stop, long lo
      * opening.
      */
     private static String doubt(
-            ReservationFile.Reservation left, RedisFacts redis, AcknowledgedFile acknowledged, boolean wroteThemDown) {
-        if (left.clean() || acknowledged.isExact()) {
+            ReservationFile.Reservation left, RedisFacts redis, AcknowledgedFile acknowledged, ReservationFile file) {
+        if ((left.clean() && !file.isRestored()) || acknowledged.isExact()) {
             return "";
         }
-        if (wroteThemDown && !acknowledged.isKnown()) {
+        if (file.hadAcknowledgements() && !acknowledged.isKnown()) {
             return "the file of the last acknowledgements is missing";
         }
         if (redis.promoted()) {

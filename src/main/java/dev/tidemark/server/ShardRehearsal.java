@@ -47,7 +47,7 @@ final class ShardRehearsal {
         sockets = vertx.createWebSocketClient();
     }
 
-    /** Fails if a server can't be started, and so no shard could. */
+    /** Fails only if a server can't be started, and so no shard could. A Redis that is full refuses events, and needs this node all the more. */
     Future<Void> run() {
         return runFrom(1)
                 .eventually(client::close)
@@ -73,7 +73,7 @@ final class ShardRehearsal {
                 .compose(read -> subscribe(server))
                 .compose(read -> parts(server).retention.foldNow(NAME))
                 .compose(read -> send(server, HttpMethod.GET, STREAM + "/events", ""))
-                .compose(read ->
+                .transform(read ->
                         last ? remove(server) : tier(server).finish(UPLOAD_MS).mapEmpty());
     }
 
@@ -95,7 +95,8 @@ final class ShardRehearsal {
 
     private Future<Void> remove(Lifecycle server) {
         return send(server, HttpMethod.DELETE, STREAM, "")
-                .compose(deleted -> parts(server).found.live().liveLog().forget());
+                .compose(deleted -> parts(server).found.live().liveLog().forget())
+                .otherwiseEmpty();
     }
 
     private static TierParts tier(Lifecycle server) {

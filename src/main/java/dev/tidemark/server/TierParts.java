@@ -233,7 +233,7 @@ public final class TierParts {
                 : warning + "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
     }
 
-    /** Uploads what is due, and everything while events can't be trimmed from a full Redis. */
+    /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
     Future<?> beat() {
         return upload().compose(
                         done -> figures().isReached() ? purge(BEAT_PURGES_MAX) : Future.<Void>succeededFuture());
@@ -267,7 +267,8 @@ public final class TierParts {
 
     private Future<?> upload() {
         return uploads.call(() -> {
-            tier.upload.beat(required && parts.pressure.isOn());
+            boolean unreplicated = parts.found.live().liveLog().replicas.areMissing();
+            tier.upload.beat(required && (parts.pressure.isOn() || unreplicated));
             if (required && figures().isReached()) {
                 uploadUrgent();
             }

@@ -114,7 +114,7 @@ class PackageRulesTest {
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");
 
     @ArchTest
-    static final ArchRule CLUSTER = mayUse("cluster", "livelog", "http", "ingest", "read", "retention");
+    static final ArchRule CLUSTER = mayUse("cluster", "livelog", "tier", "http", "ingest", "read", "retention");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");

@@ -119,6 +119,7 @@ final class ClusterSimulation implements Simulation {
             case 6 -> {
                 node.failing = random.nextInt(2) * 50;
                 node.slow = random.nextInt(2) * 30;
+                node.diskFull = random.nextInt(3) == 0;
             }
             default -> {
                 if (living().size() < NODES_MAX) {
@@ -195,6 +196,7 @@ final class ClusterSimulation implements Simulation {
             node.cut = false;
             node.failing = 0;
             node.slow = 0;
+            node.diskFull = false;
         }
         int before = starts();
         // A node that was silent until now may still be taken for dead, although all looks well.
@@ -249,6 +251,9 @@ final class ClusterSimulation implements Simulation {
     private String trouble() {
         if (nodes.stream().anyMatch(node -> node.leaving && !node.dead)) {
             return "a node hasn't left";
+        }
+        if (!living().stream().allMatch(node -> node.node.fitness.isFit())) {
+            return "a node is unfit";
         }
         IntSummaryStatistics loads =
                 living().stream().mapToInt(node -> node.servers.size()).summaryStatistics();

@@ -197,6 +197,52 @@ class NodeTest {
     }
 
     @Test
+    void aNodeWithAFullDiskGivesItsShardsAwayUntilItHasRoom() {
+        start(3);
+        SimulatedNode full = cluster.nodes.get(0);
+        full.diskFull = true;
+        cluster.pass(5_000);
+        assertEquals(0, full.servers.size());
+        assertWithin(0, cluster.servedAfterMs());
+        full.diskFull = false;
+        cluster.pass(20_000);
+        assertEquals(0, full.servers.size());
+        cluster.pass(15_000);
+        assertEquals(4, full.servers.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-3_600_000, 6_000})
+    void aNodeWithAWrongClockGetsShardsOnlyIfNoOtherIsLeft(int skewMs) {
+        start(2);
+        cluster.add();
+        SimulatedNode wrong = cluster.nodes.get(2);
+        wrong.skewMs = skewMs;
+        cluster.nodes.remove(0).kill();
+        cluster.pass(10_000);
+        assertEquals(0, wrong.starts);
+        cluster.nodes.remove(0).kill();
+        assertWithin(3_000, cluster.servedAfterMs());
+    }
+
+    @Test
+    void aSmallSkewIsAWarningAndAPauseIsNoSkew() {
+        start(2);
+        SimulatedNode node = cluster.nodes.get(0);
+        node.node.outdated();
+        node.run();
+        node.paused = true;
+        cluster.pass(10_000);
+        node.paused = false;
+        cluster.pass(10_000);
+        assertEquals("", node.node.fitness.warning());
+        node.skewMs = 2_000;
+        cluster.pass(5_000);
+        assertTrue(node.node.fitness.warning().contains("clock"));
+        assertEquals(6, node.servers.size());
+    }
+
+    @Test
     void aFencedServerIsReplacedAtOnce() {
         start(1);
         SimulatedServer fenced = cluster.nodes.get(0).servers.get(0);

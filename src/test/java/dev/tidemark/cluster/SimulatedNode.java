@@ -30,6 +30,10 @@ final class SimulatedNode implements ShardHost {
     int stopMs = 50;
 
     int starts;
+    /** Time by which Redis's clock is ahead of this node's. */
+    long skewMs;
+
+    boolean diskFull;
     boolean paused;
     boolean cut;
     boolean tierAway;
@@ -57,7 +61,13 @@ final class SimulatedNode implements ShardHost {
         this.trace = trace;
         this.onStart = onStart;
         loop = new SimulatedLoop(clock);
-        node = new Node(new Node.Options(id, url, shards, 2_500), redis.table(() -> cut), this, probe, loop, clock);
+        node = new Node(
+                new Node.Options(id, url, shards, 2_500),
+                redis.table(() -> cut, () -> skewMs),
+                this,
+                probe,
+                loop,
+                clock);
         node.start();
     }
 
@@ -100,6 +110,11 @@ final class SimulatedNode implements ShardHost {
             prepared.handle(tierAway ? Future.failedFuture("the tier is away") : Future.succeededFuture());
         });
         return prepared.future();
+    }
+
+    @Override
+    public String trouble() {
+        return diskFull ? "the disk is full" : "";
     }
 
     @Override

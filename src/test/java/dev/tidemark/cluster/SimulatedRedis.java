@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ final class SimulatedRedis {
     private final Random random;
     private final SimulatedLoop loop;
     private final Mutant mutant;
+    private final FakeClock clock;
     private final Map<String, String> nodes = new HashMap<>();
     private final Map<Integer, ClusterTable.Owner> shards = new HashMap<>();
     private final Map<Integer, ClusterTable.Owner> shardsOfReplica = new HashMap<>();
@@ -52,6 +54,7 @@ final class SimulatedRedis {
         this.random = random;
         this.loop = new SimulatedLoop(clock);
         this.mutant = mutant;
+        this.clock = clock;
     }
 
     void drain() {
@@ -95,7 +98,7 @@ final class SimulatedRedis {
     }
 
     /** The table as a node uses it over one connection. */
-    ClusterTable table(Supplier<Boolean> cut) {
+    ClusterTable table(Supplier<Boolean> cut, LongSupplier skewMs) {
         return new ClusterTable() {
             @Override
             public Future<Rows> beat(String node, @Nullable String line) {
@@ -104,7 +107,7 @@ final class SimulatedRedis {
                     if (line != null) {
                         nodes.put(node, line);
                     }
-                    return new Rows(Map.copyOf(nodes), Map.copyOf(shards));
+                    return new Rows(Map.copyOf(nodes), Map.copyOf(shards), clock.wallMs() + skewMs.getAsLong());
                 });
             }
 

@@ -546,11 +546,19 @@ class PipelineSimulation implements Simulation {
         }
         calm();
         pass(1_500);
-        foldAll();
+        boolean handsOver = !forgetful && !disk.isDisturbed() && random.nextBoolean();
+        if (!handsOver) {
+            foldAll();
+        }
         noteLost();
         followers.forEach(SimulatedFollower::cut);
-        note("stopped, tail " + world.liveStream().snapshot().tail());
-        world.stopAndRestart();
+        note((handsOver ? "handed over" : "stopped") + ", tail "
+                + world.liveStream().snapshot().tail());
+        if (handsOver) {
+            world.handOver();
+        } else {
+            world.stopAndRestart();
+        }
         restarted();
     }
 

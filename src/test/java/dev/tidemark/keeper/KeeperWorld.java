@@ -158,6 +158,15 @@ public final class KeeperWorld implements SealedChunks {
      * which no event stands isn't a clean one.
      */
     public void stopAndRestart() {
+        restartAfter(reservation.stop(List.of(stream)));
+    }
+
+    /** As {@link #stopAndRestart}, but events may be left in Redis, as when a shard goes to another node. */
+    public void handOver() {
+        restartAfter(reservation.handOver(List.of(stream)));
+    }
+
+    private void restartAfter(IdReservation.Stop inOrder) {
         if (stream.hasLossAtEnd()) {
             liveLog.dropConnections();
             keeper.loop.stop();
@@ -165,7 +174,7 @@ public final class KeeperWorld implements SealedChunks {
             return;
         }
         highMs = Math.max(reservation.startMs(), reservation.usedMs() + 1);
-        stop = reservation.stop(List.of(stream));
+        stop = inOrder;
         liveLog.dropConnections();
         keeper.loop.stop();
         redisRestarted = false;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -47,12 +50,16 @@ class ShardIT {
     private final Vertx vertx = Vertx.vertx();
     private RedisProcess redis;
 
+    /** Further settings of the next hosts. */
+    private final Map<String, String> settings = new HashMap<>(Map.of("TIDEMARK_REDIS_REPLICAS", "0"));
+
     @TempDir
     Path data;
 
     @BeforeEach
     void startRedis() {
         redis = RedisProcess.start();
+        settings.put("TIDEMARK_REDIS_URL", redis.address().toString());
     }
 
     @AfterEach
@@ -77,7 +84,7 @@ class ShardIT {
         Host(String name) throws IOException {
             Configuration configuration = ConfigurationLoader.load(
                     null,
-                    Map.of(),
+                    settings,
                     Map.of(
                             ConfigurationKey.CLUSTER_NAME,
                             "test",
@@ -87,8 +94,6 @@ class ShardIT {
                             "1s",
                             ConfigurationKey.DATA,
                             data.resolve(name).toString(),
-                            ConfigurationKey.REDIS_URL,
-                            redis.address().toString(),
                             ConfigurationKey.TIER_URL,
                             data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
@@ -114,6 +119,15 @@ class ShardIT {
                     .filter(line -> line.containsKey("data"))
                     .map(line -> String.valueOf(line.getValue("data")))
                     .toList();
+        }
+
+        /** Appends an event with one more field in its envelope. */
+        void envelope(String stream, String field, Object value) {
+            Api.Answer answer = api.send(api.request(Api.stream(stream) + "/events")
+                    .header("Content-Type", "application/vnd.tidemark.events+ndjson")
+                    .POST(HttpRequest.BodyPublishers.ofString(
+                            JsonObject.of(field, value, "data", 1).encode())));
+            assertEquals(201, answer.status(), answer::text);
         }
 
         Api.Answer produce(int seq, String body) {
@@ -321,6 +335,7 @@ class ShardIT {
 
     @Test
     void changesOfStreamsWaitForTheReplica() throws IOException, InterruptedException {
+        settings.put("TIDEMARK_REDIS_REPLICAS", "auto");
         var unused = redis.ask("CONFIG", "SET", "repl-diskless-sync-delay", "0");
         try (RedisProcess replica = RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
             Awaitility.await()
@@ -342,7 +357,79 @@ class ShardIT {
     }
 
     @Test
+    void withoutItsReplicaAShardUploadsAtOnceAndNeedsMostSentinels() throws IOException {
+        try (RedisProcess near = RedisProcess.startSentinel(redis);
+                RedisProcess far = RedisProcess.startSentinel(redis)) {
+            settings.put("TIDEMARK_REDIS_REPLICAS", "auto");
+            settings.put(
+                    "TIDEMARK_REDIS_URL",
+                    "redis+sentinel://127.0.0.1:1,127.0.0.1:" + near.port() + ",127.0.0.1:" + far.port() + "/main");
+            Host host = owner(1);
+            String last = host.produce(0, "1").json().getString("last");
+            Awaitility.await("the tier has the event").until(() -> last.equals(host.api.watermark("orders")));
+
+            far.kill();
+            Awaitility.await("the shard feels cut off")
+                    .until(() -> host.api.get("/health/ready").text().contains("Sentinels"));
+            assertEquals(503, host.produce(1, "2").status());
+            assertThrows(CompletionException.class, () -> owner(2));
+            assertEquals(
+                    1,
+                    new DirectoryStore(data.resolve("tier/shard-0"))
+                            .list("owner/", "", 9)
+                            .size(),
+                    "claims to the tier");
+        }
+    }
+
+    @Test
+    void importsAndAcceptanceWindowsGoOnAfterAHandOver() throws IOException {
+        Host old = owner(1);
+        long beforeMs = Clock.system().wallMs() - 60_000;
+        assertEquals(
+                201, old.api.put("sorted", "{\"acceptance_window\":\"10m\"}").status());
+        old.envelope("sorted", "time", beforeMs);
+        old.envelope("imported", "id", EventId.of(new Position(beforeMs, 0)).toString());
+        await(old.shards.flush(0));
+        await(old.shards.stop(0, true));
+
+        Host next = owner(2);
+        next.envelope("sorted", "time", beforeMs - 1);
+        next.envelope(
+                "imported", "id", EventId.of(new Position(beforeMs + 1, 0)).toString());
+        assertEquals(
+                List.of(beforeMs - 1, beforeMs),
+                next.api.events(Api.stream("sorted") + "/tail").stream()
+                        .map(event -> event.getLong("at"))
+                        .toList());
+        await(old.shards.close());
+        assertFalse(Files.exists(data.resolve("node-1/shard-0/1")), "the old owner's disk is free");
+    }
+
+    @Test
+    void aLossAfterAHandOverIsAnnounced() throws IOException {
+        Host old = owner(1);
+        assertEquals(201, old.produce(0, "1").status());
+        await(old.shards.stop(0, true));
+        var unused = redis.ask("DEL", redis.ask("KEYS", "*:live").get(0));
+        assertEquals(
+                "lost",
+                owner(2).api.lines(Api.stream("orders") + "/events").get(0).getString("reason"));
+    }
+
+    @Test
+    void aNodeStartsAndArchivesWhileRedisIsFull() throws IOException {
+        String last = owner(1).produce(0, "1").json().getString("last");
+        var unused = redis.ask("CONFIG", "SET", "maxmemory", "1");
+        Host next = new Host("next");
+        await(next.shards.rehearse("next"));
+        next.start(2);
+        assertEquals(last, next.api.fold("orders").json().getString("watermark"));
+    }
+
+    @Test
     void aRehearsalLeavesNothingInRedis() throws IOException {
+        settings.put("TIDEMARK_STREAMS_AUTO_CREATE", "false");
         await(new Host("new").shards.rehearse("new"));
         String keys = redis.ask("KEYS", "*").toString();
         assertFalse(keys.contains("rehearsal"), keys);

@@ -227,6 +227,8 @@ class TwoNodesIT {
         assertRefused("cluster.secret", Map.of("TIDEMARK_CLUSTER_SECRET", "none"));
         assertRefused("cluster.url", Map.of("TIDEMARK_CLUSTER_LISTEN", "0.0.0.0:1", "TIDEMARK_CLUSTER_URL", "auto"));
         assertRefused("cluster.shards", Map.of("TIDEMARK_CLUSTER_SHARDS", "3"));
+        assertRefused("cluster.secret", Map.of("TIDEMARK_CLUSTER_SECRET", "another-secret-".repeat(3)));
+        assertRefused("tier.url belongs", Map.of("TIDEMARK_REDIS_PREFIX", "staging"));
         assertRefused("cluster.listen", Map.of("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + redis.port()));
     }
 

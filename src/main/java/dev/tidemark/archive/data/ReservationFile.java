@@ -24,7 +24,7 @@ public final class ReservationFile {
     private static final int FORMAT = 1;
 
     private final Path file;
-    private long highestMs;
+    private volatile long highestMs;
     /** True if the text came from another data directory. */
     private boolean restored;
 
@@ -148,6 +148,11 @@ public final class ReservationFile {
         return highestMs > 0 && !restored;
     }
 
+    /** True if the reservation came from another data directory, without the archive that was there. */
+    public synchronized boolean isRestored() {
+        return restored;
+    }
+
     private static Map<StreamId, Position> frontiers(JsonArray array) {
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (int i = 0; i < array.size(); i++) {
@@ -162,13 +167,12 @@ public final class ReservationFile {
         return frontiers;
     }
 
-    /** Replaces the reservation, which is on disk when the call returns. */
-    public synchronized void write(Reservation reservation) {
-        highestMs = Math.max(highestMs, reservation.highMs());
+    /** The text of a reservation that follows the present one, for {@link #restore}. Doesn't block; any thread. */
+    public String format(Reservation reservation) {
         JsonObject json = new JsonObject()
                 .put("format", FORMAT)
                 .put("high_ms", reservation.highMs())
-                .put("highest_ms", highestMs)
+                .put("highest_ms", Math.max(highestMs, reservation.highMs()))
                 .put("clean", reservation.clean())
                 .put("stopped_ms", reservation.stoppedMs())
                 .put("lost_below_ms", reservation.lostBelowMs());
@@ -183,8 +187,14 @@ public final class ReservationFile {
         if (reservation.redisRunId() != null) {
             json.put("redis_run_id", reservation.redisRunId());
         }
+        return json.encode() + "\n";
+    }
+
+    /** Replaces the reservation, which is on disk when the call returns. */
+    public synchronized void write(Reservation reservation) {
+        highestMs = Math.max(highestMs, reservation.highMs());
         try {
-            Disk.replace(file, json.encode() + "\n", forced);
+            Disk.replace(file, format(reservation), forced);
         } catch (IOException e) {
             throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
         }

@@ -104,8 +104,11 @@ public final class StripeFrontier {
         raise(stream.finalEarly());
     }
 
-    /** Moves the frontier to {@code target}, or as near as the appends in flight allow. */
+    /** Moves the frontier to {@code target}, or as near as the appends in flight allow. A stopped keeper's frontier stays for its successor. */
     void raise(Position target) {
+        if (context.loop.isStopped()) {
+            return;
+        }
         Position allowed = EventId.lastBelow(queue.lowestIdInFlight());
         frontier = Position.max(frontier, Position.min(target, allowed));
     }

@@ -159,7 +159,7 @@ public final class StripeOpening {
     private Position lostAtEnd(LiveLogState there, long newestOrdinal) {
         boolean lacksAcknowledged = acknowledged.ordinal() > Math.max(archived.lastOrdinal(), newestOrdinal);
         Position through = lacksAcknowledged ? acknowledged.entry() : Position.ZERO;
-        if (!reservation.isCleanStart() && hasLess(there, newestOrdinal)) {
+        if (!reservation.isAllFolded() && hasLess(there, newestOrdinal)) {
             through = Position.max(through, EventId.lastBefore(reservation.startMs()));
         }
         through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs()));

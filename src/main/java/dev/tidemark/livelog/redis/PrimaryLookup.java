@@ -12,7 +12,9 @@ import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,13 +39,32 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
      */
     Future<RedisAddress> locate(Vertx vertx, RedisSettings settings) {
         Promise<RedisAddress> first = Promise.promise();
-        List<Future<RedisAddress>> answers = servers.stream()
-                .map(server -> ask(vertx, settings.withAddress(server))
-                        .map(there -> at(there, server, settings.address()))
-                        .onSuccess(first::tryComplete))
+        List<Future<RedisAddress>> answers = askAll(vertx, settings)
+                .map(answer -> answer.onSuccess(first::tryComplete))
                 .toList();
         Future.any(answers).onFailure(none -> first.tryFail(new LiveLogException(Kind.NOT_SENT, failures(answers))));
         return first.future();
+    }
+
+    /** True if more than half of the servers name the primary that {@code address} leads to. Takes at most the connect timeout. */
+    Future<Boolean> mostName(RedisAddress address, Vertx vertx, RedisSettings settings) {
+        Promise<Boolean> most = Promise.promise();
+        AtomicInteger votes = new AtomicInteger();
+        List<Future<RedisAddress>> counted = askAll(vertx, settings)
+                .map(answer -> answer.andThen((named, failure) -> {
+                    if (address.equals(named) && votes.incrementAndGet() > servers.size() / 2) {
+                        most.tryComplete(true);
+                    }
+                }))
+                .toList();
+        Future.join(counted).onComplete(all -> most.tryComplete(false));
+        return most.future();
+    }
+
+    private Stream<Future<RedisAddress>> askAll(Vertx vertx, RedisSettings settings) {
+        return servers.stream()
+                .map(server ->
+                        ask(vertx, settings.withAddress(server)).map(there -> at(there, server, settings.address())));
     }
 
     /** @param there host and port. A node that doesn't know its own host leaves that out, and means the one where it was asked */

@@ -50,7 +50,11 @@ public final class RedisClusterTable implements ClusterTable {
                 .map(answer -> {
                     Map<Integer, Owner> owners = new TreeMap<>();
                     pairs(answer.get(1)).forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
-                    return new Rows(pairs(answer.get(0)), owners);
+                    Response time = answer.get(2);
+                    return new Rows(
+                            pairs(answer.get(0)),
+                            owners,
+                            time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
                 });
     }
 
@@ -65,8 +69,21 @@ public final class RedisClusterTable implements ClusterTable {
 
     /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
     public Future<String> agree(String terms) {
-        return send(Scripts.eval(Scripts.CLAIM, settings.keys().owner()).arg("").arg(terms))
-                .map(Response::toString);
+        return setUnlessSet(settings.keys().owner(), terms);
+    }
+
+    /** The id of the cluster whose events this Redis has; empty if none is known. */
+    public Future<String> id() {
+        return identify("");
+    }
+
+    /** Writes down the cluster's id, unless somebody did that before. Returns the id that counts. */
+    public Future<String> identify(String id) {
+        return setUnlessSet(settings.keys().cluster(), id);
+    }
+
+    private Future<String> setUnlessSet(String key, String text) {
+        return send(Scripts.eval(Scripts.CLAIM, key).arg("").arg(text)).map(Response::toString);
     }
 
     /** Closes the connection. Later calls fail. */

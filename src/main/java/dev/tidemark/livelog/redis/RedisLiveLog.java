@@ -85,7 +85,10 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         this.keys = settings.keys();
         this.owner = owner;
         this.clock = clock;
-        this.replicas = new Replicas(settings.safety(), clock);
+        PrimaryLookup lookup = settings.address().lookup();
+        // The primary of a Redis Cluster stops by itself when it is cut off.
+        this.replicas =
+                new Replicas(settings.safety(), owner.isChosen() && lookup != null && !lookup.isCluster(), clock);
         this.slots =
                 Stream.generate(Slot::new).limit(RedisSettings.READ_CONNECTIONS).toList();
     }
@@ -132,19 +135,27 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         if (beating.compareAndSet(false, true)) {
             use(shared -> owner.beat(shared.link).compose(written -> {
                         heardNs = clock.monotonicNs();
-                        return countReplicas(shared.link);
+                        return replicas.areWanted()
+                                ? countReplicas(shared.link).compose(counted -> vote(shared.link))
+                                : Future.succeededFuture();
                     }))
                     .onComplete(done -> beating.set(false));
         }
     }
 
     /** Counts the replicas that have the beat. So it is known without appends, too, that some are missing or came back. */
-    private Future<?> countReplicas(RedisLink link) {
-        return replicas.areWanted()
-                ? link.send(replicas.question(settings.readMs()))
-                        .onSuccess(count ->
-                                replicas.counted(Objects.requireNonNull(count).toInteger()))
-                : link.context().succeededFuture();
+    private Future<Boolean> countReplicas(RedisLink link) {
+        return link.send(replicas.question(settings.readMs()))
+                .map(count -> replicas.counted(Objects.requireNonNull(count).toInteger()));
+    }
+
+    /** False if this primary lacks replicas, and may have been replaced. */
+    private Future<Boolean> vote(RedisLink link) {
+        return replicas.needVote()
+                ? Objects.requireNonNull(settings.address().lookup())
+                        .mostName(link.address(), vertx, settings)
+                        .onSuccess(replicas::voted)
+                : Future.succeededFuture(true);
     }
 
     /** The facts that Redis tells of itself now. The call also shows whether Redis answers. */
@@ -277,9 +288,26 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 .mapEmpty();
     }
 
-    /** Asks whether a replica has everything that was written, so that {@link #replicas} knows. */
-    public Future<Void> countReplicas() {
-        return use(shared -> countReplicas(shared.link)).mapEmpty();
+    /** Waits until the replicas have our claim, if enough are connected. Fails if this primary may have been replaced. */
+    public Future<Void> confirmClaim() {
+        return use(shared -> {
+            RedisLink link = shared.link;
+            // Newer versions of Redis wait only for what the same connection has written.
+            Future<Void> written = owner.beat(link);
+            return link.ask(Request.cmd(Command.ROLE))
+                    .compose(role -> written.compose(ours -> countConnected(role, link)))
+                    .compose(counted -> vote(link))
+                    .compose(elected -> elected
+                            ? Future.succeededFuture()
+                            : Future.failedFuture(new LiveLogException(Kind.NOT_NOW, Replicas.CUT_OFF)));
+        });
+    }
+
+    /** @param role a primary's role, offset and replicas; null if Redis doesn't tell */
+    private Future<Boolean> countConnected(@Nullable Response role, RedisLink link) {
+        return role != null && role.size() == 3 && role.get(2).size() < replicas.asked()
+                ? Future.succeededFuture(replicas.counted(role.get(2).size()))
+                : countReplicas(link);
     }
 
     /** Keeps a text that the next owner of the prefix needs. */

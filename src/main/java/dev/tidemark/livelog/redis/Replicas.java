@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * The replicas that must have an event before it is acknowledged ({@code redis.replicas}). Redis tells their number in answer to
  * {@code WAIT}. If there were too few for some seconds, they count as missing. Then events are acknowledged without them, or refused
  * ({@code redis.replicas_missing}). All connections share what is known. Any thread.
+ *
+ * <p>A primary that is cut off has no replicas either, and another node may write the same shard on its successor. So a shard goes on
+ * without replicas only while most Sentinels name its primary.
  */
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
@@ -22,8 +25,11 @@ public final class Replicas {
     /** Time that distant replicas get before Redis tells how many there are. */
     private static final long ANSWER_MS = 500;
 
+    static final String CUT_OFF = "no majority of the Sentinels in redis.url names this primary, which may be cut off";
+
     private final int wanted;
     private final boolean refuses;
+    private final boolean needsVote;
     private final Clock clock;
     /** Monotonic time since when Redis has too few replicas; null if there are enough. */
     private volatile @Nullable Long lackingSinceNs;
@@ -33,7 +39,12 @@ public final class Replicas {
 
     private volatile long countedNs;
 
-    Replicas(RedisSettings.Safety safety, Clock clock) {
+    /** True if the Sentinels have named our primary since replicas began to lack, and still did when they were last asked. */
+    private volatile boolean elected;
+
+    /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
+    Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
+        this.needsVote = needsVote;
         this.wanted = safety.replicas();
         this.refuses = safety.refusesWithout();
         this.clock = clock;
@@ -50,7 +61,22 @@ public final class Replicas {
      * @param silenceMsMax time without an answer after which the connection is closed
      */
     Request question(long silenceMsMax) {
-        return Request.cmd(Command.WAIT).arg(wanted).arg(Math.min(ANSWER_MS, silenceMsMax / 2));
+        return Request.cmd(Command.WAIT).arg(asked()).arg(Math.min(ANSWER_MS, silenceMsMax / 2));
+    }
+
+    /** Number of replicas that {@link #question} waits for. The claim of a shard waits for one, even if events don't. */
+    int asked() {
+        return Math.max(1, wanted);
+    }
+
+    /** True if the Sentinels should be asked now. */
+    boolean needVote() {
+        return needsVote && counted < asked();
+    }
+
+    /** Takes the result of asking the Sentinels. */
+    void voted(boolean forOurPrimary) {
+        elected = forOurPrimary;
     }
 
     /** Takes an answer to {@link #question}; true if there are enough. */
@@ -59,6 +85,7 @@ public final class Replicas {
         boolean enough = replicas >= wanted;
         if (enough) {
             lackingSinceNs = null;
+            elected = false;
         } else if (lackingSinceNs == null) {
             lackingSinceNs = clock.monotonicNs() - TimeUnit.MILLISECONDS.toNanos(lackedMs());
         }
@@ -90,7 +117,7 @@ public final class Replicas {
 
     /** True if events are refused now, because replicas are missing. */
     public boolean refuseAppends() {
-        return refuses && areMissing();
+        return (refuses || (needVote() && !elected)) && areMissing();
     }
 
     /** The exception for a write while replicas are missing. */
@@ -99,7 +126,8 @@ public final class Replicas {
     }
 
     private String lack() {
-        return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)";
+        return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)"
+                + (needVote() && !elected ? ", and " + CUT_OFF : "");
     }
 
     /** A sentence for operators; empty if there are enough replicas. */
@@ -108,7 +136,7 @@ public final class Replicas {
             return "";
         }
         return lack()
-                + (refuses
+                + (refuseAppends()
                         ? ": appends are refused until there are enough"
                         : ": appends are acknowledged without them, and folded at once");
     }

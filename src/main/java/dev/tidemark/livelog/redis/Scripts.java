@@ -273,7 +273,7 @@ public final class Scripts {
     static final String CLUSTER_BEAT = """
             redis.call('HDEL', KEYS[1], ARGV[1])
             if ARGV[2] ~= '' then redis.call('HSET', KEYS[1], ARGV[1], ARGV[2]) end
-            return {redis.call('HGETALL', KEYS[1]), redis.call('HGETALL', KEYS[2])}
+            return {redis.call('HGETALL', KEYS[1]), redis.call('HGETALL', KEYS[2]), redis.call('TIME')}
             """;
 
     /** Writes the row ARGV[3] of the shard ARGV[1] of a cluster, unless its epoch is above ARGV[2]. Answers the row as it is then. */

@@ -67,7 +67,7 @@ public record Configuration(
             throw new ConfigurationException("http.tls.client_ca: needs http.tls.certificate and http.tls.key");
         }
         boolean ownRedis = "none".equals(values.get(ConfigurationKey.REDIS_URL));
-        if (ownRedis && !Integer.valueOf(0).equals(values.get(ConfigurationKey.REDIS_REPLICAS))) {
+        if (ownRedis && values.get(ConfigurationKey.REDIS_REPLICAS) instanceof Integer replicas && replicas > 0) {
             throw new ConfigurationException(
                     "redis.replicas: Tidemark's own Redis has none; allowed is 0, or more with redis.url");
         }
@@ -82,6 +82,12 @@ public record Configuration(
         if (isSet(values, ConfigurationKey.AUTH_JWT_JWKS) && isSet(values, ConfigurationKey.AUTH_JWT_KEY)) {
             throw new ConfigurationException("auth.jwt: jwks and key are both there; allowed is one of them");
         }
+    }
+
+    /** Number of replicas that must have an event before it is acknowledged. */
+    public int replicas() {
+        int chosen = get(ConfigurationKey.REDIS_REPLICAS);
+        return chosen >= 0 ? chosen : isNode() ? 1 : 0;
     }
 
     /** True if this process is to be a node of a cluster. */
@@ -110,7 +116,7 @@ public record Configuration(
         own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + "." + shard + "}");
         own.put(ConfigurationKey.TIER_URL, StoreUrl.below(get(ConfigurationKey.TIER_URL), name));
         own.put(ConfigurationKey.TIER_REQUIRED, true);
-        own.put(ConfigurationKey.REDIS_REPLICAS, Math.max(1, get(ConfigurationKey.REDIS_REPLICAS)));
+        own.put(ConfigurationKey.REDIS_REPLICAS, replicas());
         own.put(ConfigurationKey.KEEPERS, 1);
         own.put(ConfigurationKey.MEMORY_MAX, get(ConfigurationKey.MEMORY_MAX) / get(ConfigurationKey.CLUSTER_SHARDS));
         return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));
@@ -125,6 +131,7 @@ public record Configuration(
         Map<ConfigurationKey<?>, Object> own = new HashMap<>(ofShard(0, epoch).values);
         Path directory = get(ConfigurationKey.DATA).toAbsolutePath().resolve("rehearsal");
         own.put(ConfigurationKey.DATA, directory.resolve(Long.toString(epoch)));
+        own.put(ConfigurationKey.STREAMS_AUTO_CREATE, true);
         own.put(ConfigurationKey.TIER_URL, directory.resolve("tier").toUri().toString());
         own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + ".rehearsal." + name + "}");
         return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));

@@ -105,8 +105,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             "redis.url",
             new ValueForm<>("none, or a URL that starts with " + REDIS_SCHEMES, ConfigurationKey::redisUrl),
             "none");
-    /** Number of replicas that must have an event before it is acknowledged. */
-    public static final ConfigurationKey<Integer> REDIS_REPLICAS = key("redis.replicas", ValueForm.count(0, 10), "0");
+    /** Number of replicas that must have an event before it is acknowledged; -1 stands for {@code auto}. */
+    public static final ConfigurationKey<Integer> REDIS_REPLICAS =
+            key("redis.replicas", ValueForm.countOrAuto(0, 10, -1), "auto");
     /** {@code refuse} if events aren't taken while there are fewer replicas. */
     public static final ConfigurationKey<String> REDIS_REPLICAS_MISSING =
             key("redis.replicas_missing", ValueForm.choice("accept", "refuse"), "accept");

@@ -124,6 +124,12 @@ public final class DiskWatch {
                         + (room.detail().isEmpty() ? "" : "; " + room.detail()));
     }
 
+    /** The reason why nothing could be folded at the last look; empty if there was none. */
+    public String failure() {
+        State last = state;
+        return last.status() == Status.FAILING ? last.detail() : "";
+    }
+
     /** Free bytes on the disk of the archives. */
     long archiveFreeBytes() {
         return archiveFreeBytes;

@@ -2,6 +2,7 @@ package dev.tidemark.livelog.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
@@ -54,14 +55,18 @@ final class RedisLiveLogIT extends LiveLogContract {
         RedisClusterTable table =
                 new RedisClusterTable(real.vertx(), RedisSettings.of(redis.address()), Clock.system());
         Owner first = new Owner(1, "a-1");
-        assertEquals(new Rows(Map.of("a-1", "line 1"), Map.of()), await(table.beat("a-1", "line 1")));
+        long askedMs = Clock.system().wallMs();
+        Rows rows = await(table.beat("a-1", "line 1"));
+        assertEquals(new Rows(Map.of("a-1", "line 1"), Map.of(), rows.timeMs()), rows);
+        assertTrue(askedMs <= rows.timeMs() && rows.timeMs() <= Clock.system().wallMs());
         assertEquals(first, await(table.give(3, 0, "a-1")));
         assertEquals(first, await(table.give(3, 0, "b-2")), "somebody was faster");
         redis.ask("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         Awaitility.await().ignoreExceptions().until(() -> await(table.beat("b-2", "line 2")) != null);
         Owner second = new Owner(2, "b-2");
         assertEquals(second, await(table.give(3, 1, "b-2")));
-        assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second)), await(table.beat("a-1", null)));
+        rows = await(table.beat("a-1", null));
+        assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second), rows.timeMs()), rows);
         redis.ask("DEL", "{tidemark}:shards");
         assertEquals(new Owner(8, "b-2"), await(table.give(3, 7, "b-2")), "a lost row is written again");
         await(table.close());

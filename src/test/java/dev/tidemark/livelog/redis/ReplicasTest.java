@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicasTest {
     private final FakeClock clock = FakeClock.atStart();
-    private final Replicas replicas = new Replicas(new RedisSettings.Safety(false, false, 1, false), clock);
+    private final Replicas replicas = new Replicas(new RedisSettings.Safety(false, false, 1, false), false, clock);
 
     @ParameterizedTest
     @CsvSource({"1500, 3000", "4000, 1000"})
