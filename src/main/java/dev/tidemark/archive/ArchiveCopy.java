@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,7 +113,8 @@ public final class ArchiveCopy {
         if (end != null && !end.producers.through().equals(Position.ZERO)) {
             ProducerBounds bounds = end.producers;
             Map<Integer, List<StoredRequest>> requests =
-                    archive.read(Map::of, lease -> ProducerScan.between(lease, bounds));
+                    archive.read(TreeMap::new, lease -> ProducerScan.between(lease, bounds));
+            requests.replaceAll((stripe, all) -> StoredRequest.withoutOutdated(all));
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
                 codec.producers(part, last);
                 taken.add(codec.bytes(), codec.length(), last);

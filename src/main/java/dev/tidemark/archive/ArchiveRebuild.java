@@ -46,7 +46,13 @@ public final class ArchiveRebuild implements AutoCloseable {
     private Position compared = Position.ZERO;
 
     /** Totals of what is left out at the beginning. */
-    private final ArchiveTotals before = new ArchiveTotals();
+    private ArchiveTotals before = new ArchiveTotals();
+
+    /** Records of missing events behind the last event that was left out. They are for readers of the next event, so they stay if that does. */
+    private final List<Runnable> missingSince = new ArrayList<>();
+
+    /** The totals without these records. */
+    private ArchiveTotals beforeMissing = before;
 
     private final Position needed;
 
@@ -132,12 +138,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         } else if (excerpt.isEvent()) {
             event();
         } else if (excerpt.isMissing()) {
-            missing(
-                    excerpt.stripe(),
-                    excerpt.ordinals(),
-                    excerpt.isLost(),
-                    excerpt.missingAfter(),
-                    excerpt.missingThrough());
+            copyOfMissing().run();
         } else if (excerpt.isProducers()) {
             List<ProducerCheckpoint.Part> parts = checkpoint.add(excerpt.producersPart());
             if (parts != null) {
@@ -146,9 +147,26 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
+    /** A step that writes the present excerpt, a record of missing events, into the archive. */
+    private Runnable copyOfMissing() {
+        int stripe = excerpt.stripe();
+        OrdinalRange ordinals = excerpt.ordinals();
+        boolean lost = excerpt.isLost();
+        Position after = excerpt.missingAfter();
+        Position through = excerpt.missingThrough();
+        return () -> missing(stripe, ordinals, lost, after, through);
+    }
+
     // ---- totals
 
     private void leaveOut() {
+        if (excerpt.compareKey(last) > 0) {
+            missingSince.clear();
+        }
+        if (excerpt.isMissing()) {
+            beforeMissing = missingSince.isEmpty() ? before.copy() : beforeMissing;
+            missingSince.add(copyOfMissing());
+        }
         before.read(excerpt, 0);
         if (excerpt.isWaypoint()) {
             before.cycle = excerpt.cycle();
@@ -156,12 +174,18 @@ public final class ArchiveRebuild implements AutoCloseable {
         last = before.last;
     }
 
-    /** Notes the totals of what was left out. */
     private void begin() {
         if (begun) {
             return;
         }
         begun = true;
+        before = missingSince.isEmpty() ? before : beforeMissing;
+        noteLeftOut();
+        missingSince.forEach(Runnable::run);
+    }
+
+    /** Notes the totals of what was left out. */
+    private void noteLeftOut() {
         if (before.cycle != RollFiles.NONE) {
             foldMs.accept(record.rollFiles().startMs(before.cycle));
         }

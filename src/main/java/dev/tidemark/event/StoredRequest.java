@@ -2,6 +2,12 @@ package dev.tidemark.event;
 
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +19,35 @@ import org.jspecify.annotations.Nullable;
  * @param storedMs time of storing, by the entry id of its first event
  */
 public record StoredRequest(Producer producer, @Nullable BodyHash body, RequestIds ids, long storedMs) {
+    /** Number of requests that are remembered of a producer. */
+    public static final int PER_PRODUCER = 5;
+
+    /** Time for which an idempotency key is remembered. */
+    public static final long KEY_MS = 15 * 60_000L;
+
+    /** Requests of one stripe, without those that later ones have made needless. */
+    public static List<StoredRequest> withoutOutdated(List<StoredRequest> all) {
+        List<StoredRequest> newestFirst = all.stream()
+                .distinct()
+                .sorted(Comparator.comparingLong(StoredRequest::storedMs)
+                        .thenComparingLong(request -> request.producer.epoch())
+                        .thenComparingLong(request -> request.producer.seq())
+                        .reversed())
+                .toList();
+        Map<String, Integer> seen = new HashMap<>();
+        List<StoredRequest> kept = new ArrayList<>();
+        for (StoredRequest request : newestFirst) {
+            boolean needed = request.producer.isIdempotencyKey()
+                    ? request.storedMs >= newestFirst.get(0).storedMs - KEY_MS
+                    : seen.merge(request.producer.id(), 1, Integer::sum) <= PER_PRODUCER;
+            if (needed) {
+                kept.add(request);
+            }
+        }
+        Collections.reverse(kept);
+        return kept;
+    }
+
     /** The request that begins with this event; null if none does. */
     public static @Nullable StoredRequest of(Position id, Position entry, @Nullable EventExtras extras) {
         Producer producer = extras == null ? null : extras.producer();
@@ -21,7 +56,7 @@ public record StoredRequest(Producer producer, @Nullable BodyHash body, RequestI
         }
         RequestMark mark = extras.request();
         return mark == null
-                ? new StoredRequest(producer, null, RequestIds.of(java.util.List.of(id)), entry.ms())
+                ? new StoredRequest(producer, null, RequestIds.of(List.of(id)), entry.ms())
                 : new StoredRequest(producer, mark.body(), mark.ids(), entry.ms());
     }
 

@@ -111,6 +111,7 @@ public final class TierParts {
                 Objects.requireNonNullElseGet(
                         parts.found.tierOwner(), () -> new TierOwner(store, data.id(), 0, data.path())),
                 data.path(),
+                configuration.start().isShard() ? configuration.get(ConfigurationKey.CLUSTER_SHARDS) : 1,
                 new Tier.Pace(
                         configuration.get(ConfigurationKey.TIER_MAX_LAG),
                         configuration.get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE),
@@ -254,15 +255,13 @@ public final class TierParts {
         }
         StreamId stream = next.getKey();
         return liveLog.delete(stream, next.getValue())
-                .compose(gone -> uploads.call(() -> {
-                    tier.upload.remove(stream);
-                    return stream;
-                }))
-                .compose(liveLog::dropTombstone)
-                .compose(dropped -> {
-                    deleted.remove(stream);
-                    return most > 1 ? purge(most - 1) : Future.succeededFuture();
-                });
+                .compose(gone -> uploads.call(() -> tier.upload.remove(stream)))
+                .compose(whole -> !whole
+                        ? Future.succeededFuture()
+                        : liveLog.dropTombstone(stream).compose(dropped -> {
+                            deleted.remove(stream);
+                            return most > 1 ? purge(most - 1) : Future.succeededFuture();
+                        }));
     }
 
     private Future<?> upload() {

@@ -113,21 +113,26 @@ final class S3Store implements ObjectStore {
     @Override
     public List<Stored> list(String prefix, String after, int max) throws IOException {
         List<Stored> objects = new ArrayList<>();
-        String last = after;
+        String token = null;
         boolean more = true;
+        // A page may be empty though more follow, where many objects were deleted.
         while (more && objects.size() < max) {
-            String start = last;
+            String from = token;
             ListObjectsV2Response page = call(
                     "list " + prefix,
                     () -> client.listObjectsV2(query -> query.bucket(url.bucket())
                             .prefix(url.prefix() + prefix)
-                            .startAfter(start.isEmpty() ? null : url.prefix() + start)
+                            .startAfter(after.isEmpty() || from != null ? null : url.prefix() + after)
+                            .continuationToken(from)
                             .maxKeys(Math.min(LISTED_MAX, max - objects.size()))));
             page.contents()
                     .forEach(object -> objects.add(
                             new Stored(object.key().substring(url.prefix().length()), object.size())));
-            more = Boolean.TRUE.equals(page.isTruncated()) && !page.contents().isEmpty();
-            last = objects.isEmpty() ? last : objects.get(objects.size() - 1).name();
+            token = page.nextContinuationToken();
+            more = Boolean.TRUE.equals(page.isTruncated());
+            if (more && token == null && objects.size() < max) {
+                throw new IOException(url + " lists only a part of " + prefix);
+            }
         }
         return objects;
     }

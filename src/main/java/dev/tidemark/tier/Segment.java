@@ -104,6 +104,12 @@ final class Segment {
         return block;
     }
 
+    /** Size of the checkpoint of producers at the end, packed; 0 if there is none. That block has no event. */
+    long checkpointBytes() {
+        int end = blocks() - 1;
+        return end > 0 && last(end).equals(last(end - 1)) ? at(end + 1) - at(end) : 0;
+    }
+
     private boolean mayBeginWith(int block) throws IOException {
         try {
             return ArchiveRebuild.mayBeginWith(SegmentCodec.readBlock(packed(block, block + 1)));

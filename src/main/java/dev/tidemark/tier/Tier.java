@@ -39,6 +39,7 @@ public final class Tier {
 
     /**
      * @param data the data directory
+     * @param servers most servers that share the heap
      * @param sources gives the streams of this server
      * @param moved is told of each stream whose safe mark has moved
      */
@@ -46,13 +47,14 @@ public final class Tier {
             ObjectStore store,
             TierOwner owner,
             Path data,
+            int servers,
             Pace pace,
             Supplier<Collection<TierUpload.Source>> sources,
             Consumer<StreamId> moved,
             Clock clock) {
         ofShard = owner.isOfShard();
         cache = new SegmentCache(
-                store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE));
+                store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
         upload =
                 new TierUpload(new TierObjects(store, index, owner, data, clock), sources, moved, clock, pace, figures);

@@ -59,12 +59,8 @@ final class TierIndex {
         streams.put(stream, copied);
     }
 
-    void remove(StreamObjects stream) {
-        streams.remove(stream);
-    }
-
     void forget(StreamId stream) {
         safe.remove(stream);
-        remove(StreamObjects.of(stream));
+        streams.remove(StreamObjects.of(stream));
     }
 }

@@ -43,6 +43,12 @@ final class TierObjects {
     /** Time for which a replaced segment stays, because somebody may be reading it. */
     private static final long REPLACED_NS = 600_000_000_000L;
 
+    /** Time after which deletions stop until the next turn, because uploads wait meanwhile. */
+    private static final long DELETING_NS = 500_000_000;
+
+    /** Most objects of a deleted stream that are listed for one turn. */
+    private static final int DELETED_MAX = 1_000;
+
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
@@ -60,6 +66,9 @@ final class TierObjects {
     private final Set<String> full = new HashSet<>();
 
     private final Deque<Replaced> replaced = new ArrayDeque<>();
+
+    /** Segments to delete, oldest first. A later owner would find them needless again. */
+    private final Deque<String> expired = new ArrayDeque<>();
 
     private record Replaced(String name, long atNs) {}
 
@@ -180,24 +189,38 @@ final class TierObjects {
         }
     }
 
-    /** Removes a deleted stream, its tombstone last: a start in between leaves it out. */
-    void remove(StreamId stream) throws IOException {
+    /** Removes a deleted stream, its tombstone last: a start in between leaves it out. False if some is left for the next call. */
+    boolean remove(StreamId stream) throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         if (!hasRecord(stream)) {
-            return;
+            return true;
         }
         storeRecord(stream, new StreamRecord(stream, Map.of(), 0, true).format());
         index.forget(stream);
         String last = records.get(objects);
-        for (ObjectStore.Stored object : store.list(objects.folder(), "", Integer.MAX_VALUE)) {
-            if (!object.name().equals(last)) {
-                delete(object.name());
-            }
+        List<ObjectStore.Stored> some = store.list(objects.folder(), "", DELETED_MAX);
+        Deque<String> left = new ArrayDeque<>(some.stream()
+                .map(ObjectStore.Stored::name)
+                .filter(name -> !name.equals(last))
+                .toList());
+        deleteSome(left);
+        if (!left.isEmpty() || some.size() == DELETED_MAX) {
+            return false;
         }
         if (last != null) {
             delete(last);
         }
         records.remove(objects);
+        return true;
+    }
+
+    /** Deletes objects from the head of a queue, for one turn. */
+    private void deleteSome(Deque<String> names) throws IOException {
+        long sinceNs = clock.monotonicNs();
+        while (!names.isEmpty() && clock.monotonicNs() - sinceNs < DELETING_NS) {
+            delete(names.element());
+            names.remove();
+        }
     }
 
     // ---- segments
@@ -212,14 +235,11 @@ final class TierObjects {
         SegmentChain segments = index.of(objects).segments();
         Position begin = localBegin(archive);
         if (begin.isAfter(segments.through()) && !segments.isEmpty()) {
-            // Retention was faster than the uploads. What is older has expired, too.
-            index.remove(objects);
-            for (Part old : segments.parts()) {
-                delete(old.object().name());
-            }
-            segments = SegmentChain.EMPTY;
+            // Retention was faster than the uploads. What is older has expired, too, so one segment replaces all.
+            index.put(objects, new Copied(segments, null));
+            return storeFrom(objects, archive, segments, Position.ZERO);
         }
-        if (!segments.isEmpty() && isSmall(segments.last(), begin, awaited) && hasAll(segments.last(), archive)) {
+        if (!segments.isEmpty() && isWrittenAgain(segments.last(), archive, awaited)) {
             long stored = storeFrom(
                     objects, archive, segments, segments.last().range().after());
             if (stored > 0) {
@@ -237,24 +257,30 @@ final class TierObjects {
                 : removed.get(removed.size() - 1).to();
     }
 
-    private boolean isSmall(Part newest, Position localBegin, boolean awaited) {
-        return newest.object().bytes() < (awaited ? SMALL_AWAITED_BYTES : SMALL_BYTES)
-                && !newest.range().after().isBefore(localBegin)
-                && !full.contains(newest.object().name());
-    }
-
     /**
-     * True if the archive still has what a segment has. It hasn't if files were lost since: then the segment must stay as it is. Other losses
-     * count as well, which costs an object.
+     * True if the newest segment is small, or mostly a checkpoint, and the archive still has all its events. If files were lost since, the segment
+     * must stay as it is. Other losses count as well, which costs an object.
      */
-    private boolean hasAll(Part newest, ArchiveReader archive) throws IOException {
+    private boolean isWrittenAgain(Part newest, ArchiveReader archive, boolean awaited) throws IOException {
+        if (newest.range().after().isBefore(localBegin(archive))
+                || full.contains(newest.object().name())) {
+            return false;
+        }
+        long smallBytes = awaited ? SMALL_AWAITED_BYTES : SMALL_BYTES;
         ArchiveCount now = archive.count();
         try {
-            long lostThen =
-                    ArchiveCopy.lost(Segment.open(store, newest.object()).end());
-            return now.missing() == 0 && lostThen == now.lost();
+            Segment segment = Segment.open(store, newest.object());
+            return newest.object().bytes() < smallBytes + 2 * segment.checkpointBytes()
+                    && now.missing() == 0
+                    && ArchiveCopy.lost(segment.end()) == now.lost();
         } catch (SegmentCodec.Damaged e) {
-            return true;
+            return newest.object().bytes() < smallBytes;
+        } catch (IOException e) {
+            // A large segment may be in cold storage, and isn't needed.
+            if (newest.object().bytes() < smallBytes) {
+                throw e;
+            }
+            return false;
         }
     }
 
@@ -298,12 +324,12 @@ final class TierObjects {
         }
     }
 
-    /** Removes segments that longer ones have replaced some time ago. */
-    void removeReplaced() throws IOException {
+    /** Removes some segments that were pruned, or that longer ones have replaced some time ago. */
+    void removeExpired() throws IOException {
         while (!replaced.isEmpty() && clock.monotonicNs() - replaced.element().atNs() > REPLACED_NS) {
-            delete(replaced.element().name());
-            replaced.remove();
+            expired.add(replaced.remove().name());
         }
+        deleteSome(expired);
     }
 
     // ---- the beginning
@@ -360,7 +386,7 @@ final class TierObjects {
             store(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
             for (Part old : segments.parts().subList(0, gone)) {
-                delete(old.object().name());
+                expired.add(old.object().name());
             }
             for (ObjectStore.Stored older : store.list(objects.pruned(), "", Integer.MAX_VALUE)) {
                 if (older.name().compareTo(marker) < 0) {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -135,11 +136,11 @@ public final class TierUpload {
         }
     }
 
-    /** Removes the copy of a deleted stream, also one that this server never had. No error if there is none. */
-    public void remove(StreamId stream) throws IOException {
+    /** Removes the copy of a deleted stream, also one that this server never had. False if some is left for the next call. */
+    public boolean remove(StreamId stream) throws IOException {
         objects.load();
-        objects.remove(stream);
         streams.remove(stream);
+        return objects.remove(stream);
     }
 
     /** Ends uploads under way after the present segment. Any thread. */
@@ -167,7 +168,7 @@ public final class TierUpload {
                     upload(stream, everything, false);
                 }
             }
-            objects.removeReplaced();
+            objects.removeExpired();
             removeGone(present);
             figures.good();
             retryNs = RETRY_NS_MIN;
@@ -327,10 +328,11 @@ public final class TierUpload {
     private void removeGone(Collection<Source> present) throws IOException {
         Set<StreamId> gone = new HashSet<>(streams.keySet());
         present.forEach(source -> gone.remove(source.id()));
+        gone.forEach(stream -> Objects.requireNonNull(streams.get(stream)).behindSinceNs = 0);
         for (StreamId stream : gone) {
             Progress last = streams.get(stream);
-            if (last != null && last.known) {
-                objects.remove(stream);
+            if (last != null && last.known && !objects.remove(stream)) {
+                return;
             }
             streams.remove(stream);
         }

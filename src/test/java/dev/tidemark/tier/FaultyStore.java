@@ -17,6 +17,9 @@ final class FaultyStore implements ObjectStore {
     /** Runs while a put is on its way. */
     Runnable duringPut = () -> {};
 
+    /** Runs while a deletion is on its way. */
+    Runnable duringDelete = () -> {};
+
     /** Number of calls. */
     int calls;
 
@@ -55,6 +58,7 @@ final class FaultyStore implements ObjectStore {
     @Override
     public void delete(String name) throws IOException {
         mayFail("before a deletion");
+        duringDelete.run();
         store.delete(name);
         mayFail("after a deletion");
     }

@@ -16,13 +16,16 @@ import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.Producer;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.keeper.append.ProducerHistory;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -33,7 +36,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +78,7 @@ class TierIT {
                 store,
                 new TierOwner(store, server, 0, dir),
                 dir,
+                1,
                 new Tier.Pace(LAG_MS, 60, true),
                 () -> sources,
                 moved::add,
@@ -189,7 +196,7 @@ class TierIT {
         beat(tier);
         assertTrue(tier.figures.failures() > 0);
         assertEquals(0, tier.figures.lagMs());
-        assertTrue(objects().stream().filter(name -> name.endsWith(".seg")).count() > 1);
+        assertTrue(segments() > 1);
 
         StreamArchive newest = newest("new");
         assertNotEquals(archive.earliest(), newest.earliest());
@@ -220,6 +227,115 @@ class TierIT {
         beat(tier);
         assertTrue(tier.figures.warning().contains("another server"), tier.figures::warning);
         assertEquals(newest.count(), newest("third").count());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void aLossJustBeforeTheLastEventIsStillToldAfterARestore(int eventsBefore) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        archive.open();
+        if (eventsBefore > 0) {
+            fold(archive, 0, eventsBefore);
+        }
+        Position lostThrough = Sample.at(500, 0);
+        archive.appendMissing(0, new OrdinalRange(ordinal + 1, ordinal + 2), true, archive.watermark(), lostThrough);
+        ArchiveContract.fold(archive, Sample.run(1_000, ordinal + 3, 1));
+        serve(archive);
+        tier(store(), "one").upload.finish();
+
+        StreamArchive newest = newest("new");
+        serve(newest);
+        Tier other = tier(store(), "two");
+        beat(other);
+        assertSameReads(archive, other.over(newest, newest.id(), 1));
+        assertEquals(archive.count(), newest.count());
+    }
+
+    @Test
+    void whenRetentionOvertakesTheUploadsTheOldSegmentsStayUntilThereIsANewOne() throws IOException {
+        losing = false;
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        FaultyStore store = store();
+        Tier tier = tier(store, "one");
+        fold(archive, 0, 3);
+        tier.upload.finish();
+        fold(archive, 1_000, 3);
+        fold(archive, Sample.DAY_MS, 3);
+        var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0);
+        store.duringPut = () -> store.failing = 100;
+        List<String> before = objects();
+        tier.upload.finish();
+        assertTrue(objects().containsAll(before));
+
+        store.duringPut = () -> {};
+        store.failing = 0;
+        tier.upload.finish();
+        assertSameReads(archive, tier.over(archive, archive.id(), 1));
+        assertEquals(archive.count(), newest("new").count());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void slowDeletionsLeaveTurnsToUploads(boolean wholeStream) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        FaultyStore store = store();
+        Tier tier = tier(store, "one");
+        for (int i = 0; i < 10; i++) {
+            fold(archive, i * 1_000L, 1);
+            tier.upload.finish();
+        }
+        settings = settings.with(Map.of(Setting.ARCHIVE_MAX_AGE, Sample.DAY_MS));
+        serve(archive);
+        if (wholeStream) {
+            sources.clear();
+        }
+        clock.advanceMs(2 * Sample.DAY_MS);
+        store.duringDelete = () -> clock.advanceMs(400);
+        beat(tier);
+        assertTrue(segments() > 5);
+        for (int i = 0; i < 10; i++) {
+            beat(tier);
+        }
+        assertEquals(wholeStream ? 0 : 1, segments());
+    }
+
+    @Test
+    void manyIdempotencyKeysMakeNoObjectForEachRequestAndAllThatCountComeBack() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        Tier tier = tier(store(), "one");
+        for (int upload = 0; upload < 10; upload++) {
+            ArchiveContract.fold(
+                    archive,
+                    Stream.generate(this::request)
+                            .limit(upload == 0 ? 10_000 : 1)
+                            .toList());
+            tier.upload.now(sources.get(0));
+        }
+        clock.advanceMs(10 * LAG_MS);
+        beat(tier);
+        assertEquals(2, segments());
+        ProducerHistory history = ProducerHistory.ofStripe(1);
+        history.rememberAll(archive.producers().get(0));
+        history.expire(archive.watermark().ms());
+        assertEquals(
+                Set.copyOf(history.all()), Set.copyOf(newest("new").producers().get(0)));
+    }
+
+    /** The next of five requests a second, in turns of a producer and with a key. */
+    private Event request() {
+        Position id = Sample.at(200 * ++ordinal, 0);
+        Producer producer = ordinal % 2 == 0
+                ? new Producer("p", 0, ordinal / 2)
+                : Producer.idempotencyKey(new UUID(random.nextLong(), random.nextLong()).toString());
+        return new Event(
+                id, id, ordinal, Event.NO_TIME, false, "text/plain", new EventExtras(producer, List.of()), new byte[1]);
+    }
+
+    private long segments() throws IOException {
+        return objects().stream().filter(name -> name.endsWith(".seg")).count();
     }
 
     @Test
@@ -453,6 +569,7 @@ class TierIT {
                 store(),
                 new TierOwner(store(), "two", 0, data),
                 data,
+                1,
                 new Tier.Pace(LAG_MS, 60, true),
                 () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken)),
                 moved::add,
@@ -478,7 +595,7 @@ class TierIT {
 
     private Tier uploaded(TierOwner owner, StreamArchive archive) {
         serve(archive);
-        Tier tier = new Tier(store(), owner, dir, new Tier.Pace(LAG_MS, 60, true), () -> sources, moved::add, clock);
+        Tier tier = new Tier(store(), owner, dir, 1, new Tier.Pace(LAG_MS, 60, true), () -> sources, moved::add, clock);
         tier.upload.finish();
         return tier;
     }

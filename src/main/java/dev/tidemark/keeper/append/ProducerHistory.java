@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * place of a producer that has been silent for longer.
  */
 public final class ProducerHistory {
-    public static final int REQUESTS_MAX = 5;
+    public static final int REQUESTS_MAX = StoredRequest.PER_PRODUCER;
     public static final long PRODUCER_MS = 24 * 3_600_000L;
-    public static final long KEY_MS = 15 * 60_000L;
+    public static final long KEY_MS = StoredRequest.KEY_MS;
     /** Silence after which a producer makes room for a new one. */
     static final long SILENT_MS = 15 * 60_000L;
     /** Producers of a stream. */
