@@ -6,72 +6,98 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 
 /**
- * Binds a tier to one cluster. Two clusters in one tier would overwrite each other's history, and with another number of shards no stream
- * would be found. The first node stores this record as <code>cluster/&lt;random&gt;.json</code>, and its id in Redis too.
- *
- * @param id random
- * @param name {@code cluster.name}
- * @param shards {@code cluster.shards}
- * @param redis address and prefix, without a login. An empty Redis there is the cluster's own that has lost its data.
+ * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with another number of shards no
+ * stream would be found. The tier has claims as <code>cluster/&lt;random&gt;.json</code>, and Redis has the id of one. There are several if
+ * nodes began together, or if Redis has had several addresses. Redis is read first and written last, so it never has an id before the tier.
+ * Calls block.
  */
-public record ClusterIdentity(String id, String name, int shards, String redis) {
+public final class ClusterIdentity {
     private static final String FOLDER = "cluster/";
 
-    /** The identity in a tier; empty if no cluster has used it. Nodes that began together have stored the same id. Blocks. */
-    public static Optional<ClusterIdentity> read(ObjectStore store) throws IOException {
-        List<ObjectStore.Stored> found = store.list(FOLDER, "", 1);
-        if (found.isEmpty()) {
-            return Optional.empty();
-        }
-        ObjectStore.Stored first = found.get(0);
-        JsonObject json = Buffer.buffer(store.get(first.name(), 0, Math.toIntExact(first.bytes())))
-                .toJsonObject();
-        return Optional.of(new ClusterIdentity(
-                json.getString("id"), json.getString("name"), json.getInteger("shards"), json.getString("redis")));
-    }
+    private final ObjectStore store;
+    private final Map<String, Claim> claims = new HashMap<>();
+    private final Claim node;
 
-    /** Stores this identity under a name that no other node uses. Blocks. */
-    public void write(ObjectStore store, Path data) throws IOException {
-        Path content = Files.writeString(
-                data.resolve("cluster.part"),
-                JsonObject.of("id", id, "name", name, "shards", shards, "redis", redis) + "\n");
-        try {
-            store.put(FOLDER + UUID.randomUUID() + ".json", content);
-        } finally {
-            Files.delete(content);
-        }
-    }
-
-    public ClusterIdentity withId(String other) {
-        return new ClusterIdentity(other, name, shards, redis);
-    }
+    /** The cluster's id; empty if the node begins anew. */
+    private final String id;
 
     /**
-     * Checks that a node belongs to this cluster.
+     * A cluster's claim to a tier.
      *
-     * @param node the node's settings, with the id that its Redis has; that is empty in a new Redis
-     * @param moves true if the operator says that a new Redis takes the place of the old one
+     * @param id random; empty for a node whose Redis has none
+     * @param name {@code cluster.name}
+     * @param shards {@code cluster.shards}
+     * @param redis address and prefix, without a login. An empty Redis there is the cluster's own that has lost its data.
+     */
+    public record Claim(String id, String name, int shards, String redis) {}
+
+    /**
+     * Admits a node, without writing anything.
+     *
+     * @param moves true if the operator says that an empty Redis takes the place of the old one
      * @throws IllegalStateException naming the setting that doesn't fit
      */
-    public void admit(ClusterIdentity node, boolean moves) {
-        String owned =
-                "tier.url belongs to the cluster '" + name + "' with " + shards + " shards, which began on " + redis;
-        if (!name.equals(node.name) || shards != node.shards) {
+    public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
+        this.store = store;
+        this.node = node;
+        for (ObjectStore.Stored object : store.list(FOLDER, "", Integer.MAX_VALUE)) {
+            JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
+                    .toJsonObject();
+            claims.put(
+                    object.name(),
+                    new Claim(
+                            json.getString("id"),
+                            json.getString("name"),
+                            json.getInteger("shards"),
+                            json.getString("redis")));
+        }
+        id = claims.values().stream()
+                .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
+                .map(Claim::id)
+                .findAny()
+                .orElse("");
+        if (id.isEmpty() && !node.id.isEmpty()) {
+            throw new IllegalStateException("this isn't the tier of the cluster on " + node.redis
+                    + "; use the tier.url of the other nodes, and check that its disk is mounted");
+        }
+        claims.values().forEach(claim -> check(claim, moves));
+    }
+
+    private void check(Claim claim, boolean moves) {
+        String owned = "the tier belongs to the cluster '" + claim.name + "' with " + claim.shards + " shards on "
+                + claim.redis;
+        if (!claim.name.equals(node.name) || claim.shards != node.shards) {
             throw new IllegalStateException(owned + "; use that cluster.name and cluster.shards, or another tier.url");
         }
-        if (node.id.isEmpty() && !redis.equals(node.redis) && !moves) {
-            throw new IllegalStateException(
-                    owned + ", but " + node.redis + " doesn't know that cluster; use its redis.url and redis.prefix,"
-                            + " or another tier.url. If its Redis and its nodes are gone for good, start once with --take-prefix");
+        if (id.isEmpty() && !moves) {
+            throw new IllegalStateException(owned + "; use that redis.url and redis.prefix, or another tier.url."
+                    + " If that Redis and its nodes are gone for good, start once with --take-prefix");
         }
-        if (!node.id.isEmpty() && !node.id.equals(id)) {
-            throw new IllegalStateException(owned + ", but " + node.redis
-                    + " has the events of another cluster; give each cluster a tier.url of its own");
+    }
+
+    /** Stores the node's claim unless it is there, and returns the id for Redis. A new Redis ends the claims of the old one. */
+    public String store(Path data) throws IOException {
+        String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
+        if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {
+            Path content = Files.writeString(
+                    data.resolve("cluster.part"),
+                    JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis) + "\n");
+            try {
+                store.put(FOLDER + UUID.randomUUID() + ".json", content);
+            } finally {
+                Files.delete(content);
+            }
         }
+        if (id.isEmpty()) {
+            for (String old : claims.keySet()) {
+                store.delete(old);
+            }
+        }
+        return ours;
     }
 }

@@ -48,6 +48,6 @@ final class Fitness {
 
     /** A sentence about the node for operators; empty if all is well. */
     String warning() {
-        return isFit() ? skew : "it leaves shards to other nodes: " + fault;
+        return isFit() ? skew : "it leaves shards to nodes without a fault: " + fault;
     }
 }

@@ -182,8 +182,24 @@ public final class Node implements ShardMap {
     }
 
     private NodeLine line() {
-        boolean accepting = !leaving && fitness.isFit() && !hosted.failedLately();
-        return new NodeLine(options.url(), accepting, hosted.serving(), hosted.changing(), hosted.prepared(), offer);
+        boolean accepting = !leaving && !standsBack() && !hosted.failedLately();
+        return new NodeLine(
+                options.url(),
+                accepting,
+                hosted.serving(),
+                hosted.changing(),
+                hosted.prepared(),
+                offer,
+                fitness.isFit());
+    }
+
+    /** True if this node is unfit, and a fit one can have its shards. If all are unfit, they go on as usual. */
+    private boolean standsBack() {
+        return !fitness.isFit()
+                && members.present().entrySet().stream()
+                        .anyMatch(node -> !node.getKey().equals(id)
+                                && node.getValue().fit()
+                                && node.getValue().accepting());
     }
 
     private long nowMs() {
@@ -241,8 +257,10 @@ public final class Node implements ShardMap {
         if (!leaving) {
             startGiven();
             renewSpent();
-            takeOwnerless();
-            hosted.prepare(fitness.isFit() ? offered() : Map.of());
+            if (!standsBack()) {
+                takeOwnerless();
+            }
+            hosted.prepare(standsBack() ? Map.of() : offered());
         }
         giveOneAway();
         publish();
@@ -280,7 +298,7 @@ public final class Node implements ShardMap {
     private void renewSpent() {
         for (int shard = 0; shard < options.shards(); shard++) {
             if (isMine(shard) && hosted.isSpent(shard, owners.of(shard).epoch())) {
-                String other = hosted.failedLately() || !fitness.isFit()
+                String other = hosted.failedLately() || standsBack()
                         ? owners.placement().without(id).least()
                         : null;
                 assign(shard, other == null ? id : other);
@@ -288,15 +306,14 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Takes shards without an owner: those whose turn is ours, and one of those that nobody else has taken in time. An unfit node is the last resort. */
+    /** Takes shards without an owner: those whose turn is ours, and one of those that nobody else has taken in time. */
     private void takeOwnerless() {
         List<Integer> ownerless = owners.ownerless();
         Map<Integer, String> turns = owners.placement().deal(ownerless);
         boolean late = false;
         for (int shard : ownerless) {
-            boolean ours = fitness.isFit() && id.equals(turns.get(shard));
-            boolean overdue = owners.ownerlessForMs(shard) >= TURN_MS && (fitness.isFit() || turns.isEmpty());
-            if ((ours || (!late && overdue)) && !hosted.has(shard)) {
+            boolean ours = id.equals(turns.get(shard));
+            if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
                 late |= !ours;
                 assign(shard, id);
             }
@@ -344,14 +361,14 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Moves one shard to another node if this node leaves or is unfit, or if that makes the spread more even. The shard is flushed and offered first, and
+     * Moves one shard to another node if this node leaves or stands back, or if that makes the spread more even. The shard is flushed and offered first, and
      * served here until the other node is prepared. The next one follows when nothing else changes hands. So each is away only briefly.
      */
     private void giveOneAway() {
         NodeLine.Offer before = offer;
         offer = null;
         Placement placement = owners.placement();
-        String target = leaving || !fitness.isFit() ? placement.without(id).least() : placement.receiver(id);
+        String target = leaving || standsBack() ? placement.without(id).least() : placement.receiver(id);
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
             hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
         } else if (target != null

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *    └ number of the heartbeat
  * </pre>
  *
- * <p>Later versions may add fields at the end.
+ * <p>The word {@code unfit} follows if {@link Fitness} says so. Later versions may add fields at the end.
  */
 record NodeLine(
         String url,
@@ -30,15 +30,16 @@ record NodeLine(
         SortedMap<Integer, Long> serving,
         SortedMap<Integer, Long> changing,
         SortedMap<Integer, Long> prepared,
-        @Nullable Offer offer) {
+        @Nullable Offer offer,
+        boolean fit) {
 
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
-    private static final Pattern TEXT = Pattern.compile(
-            "\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " " + LIST + " (?:-|(\\d{1,9})>(\\S+))(?: .*)?");
+    private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
+            + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE =
-            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null);
+            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -52,7 +53,8 @@ record NodeLine(
                         shards(parts.group(3)),
                         shards(parts.group(4)),
                         shards(parts.group(5)),
-                        parts.group(6) == null ? null : new Offer(Integer.parseInt(parts.group(6)), parts.group(7)))
+                        parts.group(6) == null ? null : new Offer(Integer.parseInt(parts.group(6)), parts.group(7)),
+                        parts.group(8) == null)
                 : UNREADABLE;
     }
 
@@ -77,14 +79,15 @@ record NodeLine(
 
     String text(long beat) {
         return String.join(
-                " ",
-                Long.toString(beat),
-                url,
-                accepting ? "accepting" : "closed",
-                text(serving),
-                text(changing),
-                text(prepared),
-                offer == null ? "-" : offer.shard + ">" + offer.target);
+                        " ",
+                        Long.toString(beat),
+                        url,
+                        accepting ? "accepting" : "closed",
+                        text(serving),
+                        text(changing),
+                        text(prepared),
+                        offer == null ? "-" : offer.shard + ">" + offer.target)
+                + (fit ? "" : " unfit");
     }
 
     /** True if two lines differ in nothing but the number of the heartbeat. */

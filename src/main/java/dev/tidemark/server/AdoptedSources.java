@@ -79,7 +79,10 @@ public final class AdoptedSources implements Sources {
             String[] parts = source.split("=", 2);
             addresses.put(parts[0], RedisAddress.parse(parts[1]));
         }
-        if (addresses.isEmpty() && own != null && !own.isCluster()) {
+        if (addresses.isEmpty()
+                && own != null
+                && !own.isCluster()
+                && !configuration.start().isShard()) {
             addresses.put(DEFAULT, own);
         }
         for (String rule : configuration.get(ConfigurationKey.ADOPT_RULES)) {

@@ -28,7 +28,6 @@ import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
@@ -154,32 +153,24 @@ final class ClusterNode implements Service {
 
     /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
     private Future<?> identify(RedisClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
-        ClusterIdentity ours = new ClusterIdentity(
-                UUID.randomUUID().toString(),
-                configuration.get(ConfigurationKey.CLUSTER_NAME),
-                configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")");
         StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
-        return inTier(() -> ClusterIdentity.read(tier.open()))
-                .compose(stored -> table.id()
-                        .compose(known -> {
-                            stored.ifPresent(cluster -> cluster.admit(
-                                    ours.withId(known), configuration.start().takePrefix()));
-                            return agreed.get();
-                        })
-                        .compose(same -> table.identify(stored.orElse(ours).id()))
-                        .compose(id -> stored.isPresent()
-                                ? Future.succeededFuture(id)
-                                : inTier(() -> {
-                                    ours.withId(id).write(tier.open(), configuration.get(ConfigurationKey.DATA));
-                                    return id;
-                                })));
+        return table.id()
+                .map(known -> new ClusterIdentity.Claim(
+                        known,
+                        configuration.get(ConfigurationKey.CLUSTER_NAME),
+                        configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                        address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")"))
+                .compose(ours -> inTier(() -> new ClusterIdentity(
+                        tier.open(), ours, configuration.start().takePrefix())))
+                .compose(admitted -> agreed.get().map(admitted))
+                .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
+                .compose(table::identify);
     }
 
     private <T> Future<T> inTier(Callable<T> step) {
         return TierParts.onWorker(vertx, step)
-                .recover(failure -> Future.failedFuture(new StartException(
-                        "tier.url: a node needs the tier to start, but " + failure.getMessage(), failure)));
+                .recover(failure ->
+                        Future.failedFuture(new StartException("tier.url: " + failure.getMessage(), failure)));
     }
 
     /** Everything behind the node's two ports. */
@@ -188,7 +179,7 @@ final class ClusterNode implements Service {
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
         Edges edges = new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
-        shards.disk.look();
+        shards.lookAtDisk();
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
         Health health = new NodeHealth(
                 vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, () -> untrusted, clock);
@@ -260,7 +251,7 @@ final class ClusterNode implements Service {
                 Edges.FILES_LOOK_MS,
                 () -> vertx.executeBlocking(
                                 Executors.callable(() -> {
-                                    shards.disk.look();
+                                    shards.lookAtDisk();
                                     edges.lookAtFiles();
                                 }),
                                 false)

@@ -13,12 +13,14 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -40,8 +42,7 @@ final class LocalShards implements ShardHost {
     private final Configuration configuration;
     private final Clock clock;
 
-    /** The disk of all shards. The node looks at it now and then. */
-    final DiskWatch disk;
+    private final DiskWatch disk;
 
     /** The newest server of each shard, from its preparation to its stop. */
     private final Map<Integer, Shard> shards = new ConcurrentHashMap<>();
@@ -92,7 +93,9 @@ final class LocalShards implements ShardHost {
 
     /** Starts, uses and stops a server that nobody needs. */
     Future<Void> rehearse(String name) {
-        return vertx.deployVerticle(context -> new ShardRehearsal(vertx, configuration, name, clock).run())
+        return vertx.executeBlocking(Executors.callable(this::lookAtDisk))
+                .compose(looked ->
+                        vertx.deployVerticle(context -> new ShardRehearsal(vertx, configuration, name, clock).run()))
                 .compose(vertx::undeploy);
     }
 
@@ -157,6 +160,34 @@ final class LocalShards implements ShardHost {
     @Override
     public String trouble() {
         return disk.failure();
+    }
+
+    /** Looks at the disk of all shards. If that is full, removes the directories that earlier servers have left. Blocks. */
+    void lookAtDisk() {
+        disk.look();
+        for (int number = 0;
+                number < configuration.get(ConfigurationKey.CLUSTER_SHARDS)
+                        && !trouble().isEmpty();
+                number++) {
+            try {
+                // Listed first, so that a server that begins meanwhile keeps its new directory.
+                List<Path> left = Disk.entries(
+                        Disk.directoryOf(configuration.ofShard(number, 1).get(ConfigurationKey.DATA)));
+                for (Path directory : left) {
+                    if (!isUsed(number, directory)) {
+                        Disk.deleteTree(directory);
+                    }
+                }
+            } catch (IOException e) {
+                LOG.debug("Old data of shard {} stay", number, e);
+            }
+        }
+    }
+
+    private boolean isUsed(int number, Path directory) {
+        Shard shard = shards.get(number);
+        return (shard != null && shard.data.getFileName().equals(directory.getFileName()))
+                || !stops.getOrDefault(number, Future.succeededFuture()).isComplete();
     }
 
     /** The server of a served shard. */

@@ -1,33 +1,65 @@
 package dev.tidemark.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.cluster.ClusterIdentity.Claim;
+import dev.tidemark.tier.DirectoryStore;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ClusterIdentityTest {
-    private final ClusterIdentity inTier = new ClusterIdentity("a", "events", 12, "here");
+    @TempDir
+    Path dir;
 
-    @Test
-    void aRedisMayMoveWithItsDataOrLoseThem() {
-        inTier.admit(new ClusterIdentity("a", "events", 12, "there"), false);
-        inTier.admit(inTier.withId(""), false);
+    private ClusterIdentity admit(Claim node, boolean moves) throws IOException {
+        return new ClusterIdentity(new DirectoryStore(dir.resolve("tier")), node, moves);
+    }
+
+    private static Claim node(String id, String redis) {
+        return new Claim(id, "events", 12, redis);
+    }
+
+    @CanIgnoreReturnValue
+    private String start(String id, String redis) throws IOException {
+        return admit(node(id, redis), false).store(dir);
     }
 
     @Test
-    void anEmptyRedisElsewhereNeedsTheOperatorsWord() {
-        ClusterIdentity node = new ClusterIdentity("", "events", 12, "there");
-        assertThrows(IllegalStateException.class, () -> inTier.admit(node, false));
-        inTier.admit(node, true);
+    void aRedisMayMoveWithItsDataAndLoseThem() throws IOException {
+        String id = start("", "here");
+        assertEquals(id, start(id, "there"));
+        assertEquals(id, start("", "there"));
     }
 
     @Test
-    void anotherClusterIsNeverAdmitted() {
-        for (ClusterIdentity other : List.of(
-                inTier.withId("b"),
-                new ClusterIdentity("", "staging", 12, "here"),
-                new ClusterIdentity("", "events", 6, "here"))) {
-            assertThrows(IllegalStateException.class, () -> inTier.admit(other, true));
+    void ofNodesThatBeginTogetherAnyMayWinInRedis() throws IOException {
+        ClusterIdentity slow = admit(node("", "here"), false);
+        for (String id : List.of(start("", "here"), slow.store(dir))) {
+            assertEquals(id, start(id, "here"));
+        }
+    }
+
+    @Test
+    void anEmptyRedisElsewhereNeedsTheOperatorsWordAndReplacesTheOldOne() throws IOException {
+        String old = start("", "here");
+        assertThrows(IllegalStateException.class, () -> start("", "there"));
+        start(admit(node("", "there"), true).store(dir), "there");
+        assertThrows(IllegalStateException.class, () -> start(old, "here"));
+        assertThrows(IllegalStateException.class, () -> start("", "here"));
+    }
+
+    @Test
+    void aWrongTierIsRefused() throws IOException {
+        assertThrows(IllegalStateException.class, () -> start("known", "here"), "an empty one");
+        start("", "here");
+        for (Claim other : List.of(
+                node("other", "here"), new Claim("", "staging", 12, "here"), new Claim("", "events", 6, "here"))) {
+            assertThrows(IllegalStateException.class, () -> admit(other, true));
         }
     }
 }

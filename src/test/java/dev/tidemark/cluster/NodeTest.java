@@ -226,6 +226,16 @@ class NodeTest {
     }
 
     @Test
+    void aWrongClockOfRedisChangesNothing() {
+        for (int i = 0; i < 3; i++) {
+            cluster.add();
+            cluster.nodes.get(i).skewMs = 60_000;
+            cluster.pass(6_000);
+        }
+        cluster.nodes.forEach(node -> assertEquals(4, node.servers.size()));
+    }
+
+    @Test
     void aSmallSkewIsAWarningAndAPauseIsNoSkew() {
         start(2);
         SimulatedNode node = cluster.nodes.get(0);

@@ -212,6 +212,16 @@ class TwoNodesIT {
     }
 
     @Test
+    void aClusterAdoptsNothing() throws Exception {
+        var unused = redis.ask("XADD", "foreign", "*", "n", "1");
+        send(
+                400,
+                to(first, "/v1/streams/foreign")
+                        .header("Content-Type", "application/json")
+                        .PUT(BodyPublishers.ofString("{\"adopt\":{}}")));
+    }
+
+    @Test
     void aNodeTellsHowItsShardsAre() throws Exception {
         JsonObject ready = new JsonObject(send(200, to(first, "/health/ready")));
         assertTrue(ready.getJsonObject("checks").fieldNames().containsAll(List.of("redis", "cluster")));
@@ -228,7 +238,7 @@ class TwoNodesIT {
         assertRefused("cluster.url", Map.of("TIDEMARK_CLUSTER_LISTEN", "0.0.0.0:1", "TIDEMARK_CLUSTER_URL", "auto"));
         assertRefused("cluster.shards", Map.of("TIDEMARK_CLUSTER_SHARDS", "3"));
         assertRefused("cluster.secret", Map.of("TIDEMARK_CLUSTER_SECRET", "another-secret-".repeat(3)));
-        assertRefused("tier.url belongs", Map.of("TIDEMARK_REDIS_PREFIX", "staging"));
+        assertRefused("the tier belongs", Map.of("TIDEMARK_REDIS_PREFIX", "staging"));
         assertRefused("cluster.listen", Map.of("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + redis.port()));
     }
 

@@ -59,6 +59,10 @@ public final class EventNumbering {
         mint.startAfter(opened.lastPossible);
         context.reached(reservation.mintFromMs());
         context.reached(stream.idsFromMs);
+        if (opened.lastOrdinal == 0 && !reservation.isAllFolded()) {
+            // A moment ago, the predecessor may have deleted a stream of this name whose ids were ahead.
+            context.reached(reservation.startMs());
+        }
         nextOrdinal = opened.lastOrdinal + 1;
         if (!opened.lost.equals(Position.ZERO)) {
             // The loss takes an ordinal that no event will have.

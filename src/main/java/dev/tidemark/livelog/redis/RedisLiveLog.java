@@ -154,7 +154,13 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return replicas.needVote()
                 ? Objects.requireNonNull(settings.address().lookup())
                         .mostName(link.address(), vertx, settings)
-                        .onSuccess(replicas::voted)
+                        .onSuccess(elected -> {
+                            replicas.voted(elected);
+                            if (!elected) {
+                                // The next connection looks the primary up, and ends all that lead elsewhere.
+                                link.lost(Replicas.CUT_OFF);
+                            }
+                        })
                 : Future.succeededFuture(true);
     }
 

@@ -142,8 +142,10 @@ public record Configuration(
             throw new ConfigurationException("cluster.name: needs redis.url and tier.url, which all nodes reach");
         }
         if (!List.of().equals(values.get(ConfigurationKey.ADOPT_SOURCES))
+                || !List.of().equals(values.get(ConfigurationKey.ADOPT_RULES))
                 || !OptionalInt.empty().equals(values.get(ConfigurationKey.RESP_PORT))) {
-            throw new ConfigurationException("cluster.name: a cluster has no adopt.sources and no resp.port");
+            throw new ConfigurationException(
+                    "cluster.name: a cluster has no adopt.sources, no adopt.rules and no resp.port");
         }
         if ("none".equals(values.get(ConfigurationKey.CLUSTER_SECRET))) {
             throw new ConfigurationException(
