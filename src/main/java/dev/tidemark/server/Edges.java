@@ -87,7 +87,7 @@ public final class Edges {
     private final AccessControl access;
     private final Clock clock;
     private final List<ChangedFile> certificates;
-    private final BodyMemory bodies;
+
     private final ConnectionMemory waiting;
     private final ConnectionMemory events;
     private final ClientLimits limits;
@@ -99,7 +99,7 @@ public final class Edges {
         this.configuration = configuration;
         this.access = access;
         this.clock = clock;
-        bodies = new BodyMemory(bodiesBytesMax(configuration), clock);
+
         limits = new ClientLimits(
                 configuration.get(ConfigurationKey.LIMITS_SUBSCRIPTIONS),
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
@@ -172,6 +172,8 @@ public final class Edges {
 
     private Future<Void> deployHttp(
             int count, Backend backend, Front.@Nullable Options front, HttpOptions options, Connections connections) {
+        // Each port has its own. Two nodes whose memory is full of bodies for the other one would wait for each other.
+        BodyMemory bodies = new BodyMemory(bodiesBytesMax(configuration), clock);
         List<Future<String>> deployments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             HttpEdge edge = new HttpEdge(vertx, backend, front, options, bodies, connections, access, limits, clock);
@@ -222,7 +224,7 @@ public final class Edges {
     private static long bodiesBytesMax(Configuration configuration) {
         // One body of the greatest size always has room, packed and unpacked.
         return Math.max(
-                Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART,
+                Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART / (configuration.isNode() ? 2 : 1),
                 2L * configuration.limits().bodyBytesMax());
     }
 

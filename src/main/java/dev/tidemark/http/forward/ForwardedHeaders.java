@@ -22,9 +22,15 @@ final class ForwardedHeaders {
     private static final List<CharSequence> OF_CONNECTION =
             names("connection", "keep-alive", "transfer-encoding", "te", "trailer");
 
-    /** Headers of a request that the first node has dealt with. */
-    private static final List<CharSequence> DONE =
-            names("origin", "sec-fetch-site", "expect", "upgrade", "content-length");
+    /** Headers of a request that the first node has dealt with. To Netty, the keys of an old WebSocket draft announce a body. */
+    private static final List<CharSequence> DONE = names(
+            "origin",
+            "sec-fetch-site",
+            "expect",
+            "upgrade",
+            "content-length",
+            "sec-websocket-key1",
+            "sec-websocket-key2");
 
     private final String secret;
     private final byte[] secretBytes;

@@ -19,12 +19,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stands before the routes of a node's edge. Requests for the node's own shards pass, and all others are forwarded to their owners. The first
- * node checks {@code Host} and {@code Origin}, and the owner checks everything else. A request is never forwarded in a chain: a node that
+ * node checks {@code Host}, {@code Origin} and the login, and the owner checks everything else. A request is never forwarded in a chain: a node that
  * doesn't have the shard says so, and the first node tries again. Belongs to the edge's event loop.
  */
 public final class Front {
     /** Time in which a shard that has left may still finish its answers. */
     private static final long LEFT_NS = 1_000_000_000;
+
+    /** Most lists of streams at a time. Each holds a page of every node. */
+    private static final int LISTS_MAX = 32;
 
     /**
      * Settings of a front.
@@ -46,6 +49,9 @@ public final class Front {
     /** Forwarded subscriptions. */
     private final Set<ForwardedRequest> followers = new LinkedHashSet<>();
 
+    /** Lists of streams under way, also those whose clients have gone. */
+    private int lists;
+
     public Front(Vertx vertx, Options options, HttpOptions http, Clock clock) {
         this.options = options;
         shards = options.shards();
@@ -64,7 +70,8 @@ public final class Front {
             return takesList(exchange);
         }
         StreamName stream = streamOrNull(exchange);
-        if (stream == null) {
+        // The routes of any node can refuse a stranger, who so costs no connection to another node.
+        if (stream == null || !exchange.caller().isKnown()) {
             return false;
         }
         int shard = ShardMap.shardOf(stream, shards.shards());
@@ -76,7 +83,7 @@ public final class Front {
         if (exchange.onlyReads() || options.forNodes()) {
             passOn(exchange, shard, Buffer.buffer());
         } else {
-            // Strangers get no memory for a body.
+            // Only writers get memory for a body.
             var unused = exchange.permitted(Right.WRITE);
             exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, shard, body));
         }
@@ -97,7 +104,13 @@ public final class Front {
             StreamList.nameOwnShards(exchange, shards);
             return false;
         }
-        new StreamList(exchange, shards, nodes).gather();
+        StreamList list = new StreamList(exchange, shards, nodes);
+        if (lists >= LISTS_MAX) {
+            throw Problem.unavailable(
+                    Problem.Stored.NO, "too many clients ask for the list of streams; try again in a moment");
+        }
+        lists++;
+        exchange.on(list.gather().onComplete(ended -> lists--), json -> exchange.answer(200, "application/json", json));
         return true;
     }
 

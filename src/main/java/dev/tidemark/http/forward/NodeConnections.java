@@ -72,7 +72,8 @@ final class NodeConnections {
         return (follows ? followers : requests).request(way.address).andThen((onward, failure) -> {
             if (failure != null) {
                 // Other failures, such as a lack of sockets here or an expired certificate, aren't signs of death.
-                if (failure instanceof ConnectException) {
+                if (failure instanceof ConnectException
+                        && String.valueOf(failure.getMessage()).contains("refused")) {
                     shards.refused(url);
                 }
                 return;

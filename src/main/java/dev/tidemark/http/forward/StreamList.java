@@ -58,16 +58,15 @@ final class StreamList {
                 before.stream().filter(shards::isHere).map(String::valueOf).collect(Collectors.joining(","))));
     }
 
-    void gather() {
+    Future<Buffer> gather() {
         List<Future<Page>> asked = IntStream.range(0, shards.shards())
                 .mapToObj(shards::url)
                 .filter(Objects::nonNull)
                 .distinct()
                 .map(this::ask)
                 .toList();
-        exchange.onResult(
-                Future.join(asked),
-                done -> gathered(asked.stream()
+        return Future.join(asked)
+                .transform(done -> gathered(asked.stream()
                         .filter(Future::succeeded)
                         .map(Future::result)
                         .toList()));
@@ -84,21 +83,19 @@ final class StreamList {
                 .timeout(ANSWER_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void gathered(List<Page> pages) {
+    private Future<Buffer> gathered(List<Page> pages) {
         List<Integer> missing = IntStream.range(0, shards.shards())
                 .filter(shard -> pages.stream().noneMatch(page -> page.shards.contains(Integer.toString(shard))))
                 .boxed()
                 .toList();
         if (!missing.isEmpty() && nodes.clock.monotonicNs() - beganNs < MOVE_NS) {
-            nodes.vertx.setTimer(AGAIN_MS, id -> gather());
-        } else if (pages.isEmpty()) {
-            exchange.refuse(Problem.unavailable(Problem.Stored.NO, "no node of the cluster serves a shard now"));
-        } else {
-            exchange.on(
-                    nodes.vertx.executeBlocking(
-                            () -> join(pages, missing).toBuffer().appendString("\n")),
-                    json -> exchange.answer(200, "application/json", json));
+            return nodes.vertx.timer(AGAIN_MS).compose(passed -> gather());
         }
+        return pages.isEmpty()
+                ? Future.failedFuture(
+                        Problem.unavailable(Problem.Stored.NO, "no node of the cluster serves a shard now"))
+                : nodes.vertx.executeBlocking(
+                        () -> join(pages, missing).toBuffer().appendString("\n"));
     }
 
     private JsonObject join(List<Page> pages, List<Integer> missing) {
