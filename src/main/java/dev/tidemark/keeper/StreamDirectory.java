@@ -308,7 +308,7 @@ public final class StreamDirectory implements Streams {
         StreamSettings settings = checked(stream.id().generation(), chosen);
         stream.settings().checkChange(settings);
         boolean hasWindow = settings.acceptanceWindowMs() > 0;
-        return (hasWindow ? Future.<Void>succeededFuture() : foldSorted(stream, settings))
+        return foldSorted(stream, settings)
                 .compose(folded -> store.update(stream.id(), chosen, stream.createdMs(), adoption))
                 .compose(stored -> {
                     stream.adoption(adoption);
@@ -320,13 +320,13 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Folds the events that the old acceptance window has sorted, before the end of the window goes on record. Otherwise a start wouldn't
-     * know that entries don't stand in id order.
+     * Folds the events that the old acceptance window has sorted, before a shorter window or none goes on record. Otherwise a start wouldn't
+     * know how far entries stand out of id order.
      */
     private Future<Void> foldSorted(KeeperStream stream, StreamSettings settings) {
         StreamSettings before = stream.settings();
         Map<Setting, Long> chosenBefore = stream.chosen();
-        if (before.acceptanceWindowMs() == 0) {
+        if (before.acceptanceWindowMs() <= settings.acceptanceWindowMs()) {
             return Future.succeededFuture();
         }
         stream.settings(chosenBefore, settings);

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterNode implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
     private static final long LOOK_MS = 20;
+    private static final long IDENTITY_LOOK_MS = 3_000;
     private static final long TRUST_LOOK_MS = 10_000;
     /** Longest wait of a start for the shards. Requests for those that still have no server wait by themselves. */
     private static final long SHARDS_NS = 10_000_000_000L;
@@ -136,7 +137,16 @@ final class ClusterNode implements Service {
                 + " shards, checksum of the secret "
                 + (configuration.get(ConfigurationKey.CLUSTER_SECRET).hashCode() & 0xffff);
         return identify(table, address, () -> agree(table, terms, redis.keys().owner()))
+                .onSuccess(id -> keepIdentity(table, id, terms))
                 .map(node);
+    }
+
+    /** Writes id and terms again if Redis has lost them. Otherwise the next node to start would set them, whatever its settings are. */
+    private void keepIdentity(RedisClusterTable table, String id, String terms) {
+        later(
+                IDENTITY_LOOK_MS,
+                () -> Future.join(table.identify(id), table.agree(terms))
+                        .onComplete(tried -> keepIdentity(table, id, terms)));
     }
 
     private static Future<?> agree(RedisClusterTable table, String terms, String key) {
@@ -152,7 +162,7 @@ final class ClusterNode implements Service {
     }
 
     /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
-    private Future<?> identify(RedisClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
+    private Future<String> identify(RedisClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
         StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
         return table.id()
                 .map(known -> new ClusterIdentity.Claim(

@@ -55,9 +55,6 @@ public final class TierParts {
     /** Deleted streams that are removed before uploads have their turn again. */
     private static final int BEAT_PURGES_MAX = 100;
 
-    /** Events that a start needs beside those of the acceptance window, because ids can be ahead of the clock. */
-    private static final long SLACK_MS = 120_000;
-
     private final Vertx vertx;
     private final Tier tier;
     private final boolean required;
@@ -202,8 +199,7 @@ public final class TierParts {
         if (record.id().generation().isAdopted()) {
             return Long.MAX_VALUE;
         }
-        StreamSettings settings = defaults.givingWayTo(record.settings());
-        return settings.arrivesInOrder() ? 0 : settings.acceptanceWindowMs() + SLACK_MS;
+        return Restore.neededMs(defaults.givingWayTo(record.settings()));
     }
 
     // ---- the running server
@@ -333,6 +329,9 @@ public final class TierParts {
     Future<?> uploadAll() {
         return uploads.call(() -> {
             tier.upload.finish();
+            if (!ofShard) {
+                tier.upload.finishDeleting();
+            }
             return this;
         });
     }

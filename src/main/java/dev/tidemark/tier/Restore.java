@@ -10,6 +10,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.tier.SegmentChain.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes archives anew from a backup. Blocks; one thread. */
 public final class Restore {
+    /** Events that a start needs beside those of the acceptance window, because ids can be ahead of the clock. */
+    private static final long SLACK_MS = 120_000;
+
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
@@ -120,6 +124,11 @@ public final class Restore {
         }
         written.addAll(streams);
         return all.size();
+    }
+
+    /** The time before the end of a stream whose events a server needs to start. */
+    public static long neededMs(StreamSettings settings) {
+        return settings.arrivesInOrder() ? 0 : settings.acceptanceWindowMs() + SLACK_MS;
     }
 
     /** Removes what earlier runs have left unfinished, and what is outdated. */

@@ -363,7 +363,7 @@ final class TierObjects {
         return start == null ? new CopiedPages.Start(after, 0, after.next()) : start;
     }
 
-    /** Removes the oldest segments, as far as the stream's limits want that. The newest one stays. */
+    /** Removes the oldest segments, as far as the stream's limits want that. Those that a start needs stay. */
     void prune(StreamId stream, StreamSettings settings) throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
@@ -371,8 +371,10 @@ final class TierObjects {
                 settings.archiveMaxAgeMs() != Units.NONE && !stream.generation().isAdopted();
         long oldestMs = byAge ? clock.wallMs() - settings.archiveMaxAgeMs() : 0;
         long bytes = settings.archiveMaxBytes() == Units.NONE ? 0 : segments.bytes();
+        long neededFromMs = segments.through().ms() - Restore.neededMs(settings);
         int gone = 0;
-        while (gone < segments.parts().size() - 1) {
+        while (gone < segments.parts().size() - 1
+                && segments.parts().get(gone).range().through().ms() <= neededFromMs) {
             Part oldest = segments.parts().get(gone);
             if (bytes <= settings.archiveMaxBytes() && oldest.range().through().ms() >= oldestMs) {
                 break;

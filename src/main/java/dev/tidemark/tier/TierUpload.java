@@ -54,6 +54,9 @@ public final class TierUpload {
 
     private volatile boolean stopped;
 
+    /** True if the last run has left objects of a deleted stream for the next one. */
+    private boolean deleting;
+
     private double uploadsLeft;
     private long countedNs;
     private long ownerSeenNs;
@@ -122,6 +125,13 @@ public final class TierUpload {
         run(true);
     }
 
+    /** Deletes the rest of deleted streams, before a single server stops. The next start wouldn't know of them. */
+    public void finishDeleting() {
+        while (deleting) {
+            run(false);
+        }
+    }
+
     /** Uploads the folded events of one stream at once, because they can't wait. The safe mark tells how far that got. */
     public void now(Source source) throws IOException {
         try {
@@ -149,6 +159,7 @@ public final class TierUpload {
     }
 
     private void run(boolean everything) {
+        deleting = false;
         if (stopped) {
             return;
         }
@@ -328,13 +339,14 @@ public final class TierUpload {
     private void removeGone(Collection<Source> present) throws IOException {
         Set<StreamId> gone = new HashSet<>(streams.keySet());
         present.forEach(source -> gone.remove(source.id()));
-        gone.forEach(stream -> Objects.requireNonNull(streams.get(stream)).behindSinceNs = 0);
         for (StreamId stream : gone) {
-            Progress last = streams.get(stream);
-            if (last != null && last.known && !objects.remove(stream)) {
-                return;
+            Progress last = Objects.requireNonNull(streams.get(stream));
+            last.behindSinceNs = 0;
+            if (!last.known || objects.remove(stream)) {
+                streams.remove(stream);
+            } else {
+                deleting = true;
             }
-            streams.remove(stream);
         }
     }
 }

@@ -38,6 +38,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -209,6 +210,28 @@ class TwoNodesIT {
         }
         assertEquals(created, names);
         send(400, to(first, "/v1/streams?limit=0"));
+    }
+
+    @Test
+    void runningNodesRestoreTheIdentityThatRedisLost() {
+        List<String> identity = redis.ask("MGET", "{tidemark}:cluster", "{tidemark}:owner");
+        assertTrue(redis.ask("DEL", "{tidemark}:cluster", "{tidemark}:owner")
+                .toString()
+                .contains("2"));
+        Awaitility.await().until(() -> redis.ask("MGET", "{tidemark}:cluster", "{tidemark}:owner"), identity::equals);
+    }
+
+    @Test
+    void headersOfOneClientDoNotSpoilTheRequestsOfOthers() throws Exception {
+        for (int i = 0; i < 5; i++) {
+            send(
+                    200,
+                    to(first, "/v1/streams")
+                            .headers("Sec-WebSocket-Key1", "x", "Sec-WebSocket-Key2", "x")
+                            .method("GET", BodyPublishers.noBody()));
+            send(201, append(first, "spoilt-a", "1"));
+            send(201, append(first, "spoilt-b", "1"));
+        }
     }
 
     @Test

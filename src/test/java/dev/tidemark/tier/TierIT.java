@@ -295,7 +295,8 @@ class TierIT {
         store.duringDelete = () -> clock.advanceMs(400);
         beat(tier);
         assertTrue(segments() > 5);
-        for (int i = 0; i < 10; i++) {
+        tier.upload.finishDeleting();
+        for (int i = 0; i < 10 && !wholeStream; i++) {
             beat(tier);
         }
         assertEquals(wholeStream ? 0 : 1, segments());
@@ -332,6 +333,20 @@ class TierIT {
                 : Producer.idempotencyKey(new UUID(random.nextLong(), random.nextLong()).toString());
         return new Event(
                 id, id, ordinal, Event.NO_TIME, false, "text/plain", new EventExtras(producer, List.of()), new byte[1]);
+    }
+
+    @Test
+    void retentionKeepsWhatTheStartOfAStreamWithAWindowNeeds() throws IOException {
+        settings = settings.with(Map.of(Setting.ARCHIVE_MAX_BYTES, 1L, Setting.ACCEPTANCE_WINDOW, 600_000L));
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        Tier tier = tier(store(), "one");
+        for (int i = 0; i < 6; i++) {
+            fold(archive, i * 300_000L, 1);
+            tier.upload.finish();
+        }
+        beat(tier);
+        assertEquals(3, segments());
     }
 
     private long segments() throws IOException {
