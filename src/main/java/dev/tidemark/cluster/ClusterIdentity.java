@@ -63,7 +63,7 @@ public final class ClusterIdentity {
                 .orElse("");
         if (id.isEmpty() && !node.id.isEmpty()) {
             throw new IllegalStateException("this isn't the tier of the cluster on " + node.redis
-                    + "; use the tier.url of the other nodes, and check that its disk is mounted");
+                    + "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted");
         }
         claims.values().forEach(claim -> check(claim, moves));
     }

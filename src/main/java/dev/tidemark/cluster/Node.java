@@ -143,7 +143,8 @@ public final class Node implements ShardMap {
         changed = false;
         cancelNext.run();
         boolean gone = leaving && hosted.isEmpty();
-        long askedMs = clock.wallMs();
+        // A jump ahead counts at once, so that the shards have left when the clock believes it.
+        long askedMs = clock.latestMs();
         table.beat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
                     beating = false;
@@ -207,7 +208,7 @@ public final class Node implements ShardMap {
     }
 
     private void heard(Rows rows, long askedMs) {
-        fitness.look(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.wallMs()), nowMs());
+        fitness.look(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
         members.heard(rows.nodes(), nowMs());
         owners.heard(rows);
         restoreRows(rows);

@@ -226,6 +226,14 @@ class NodeTest {
     }
 
     @Test
+    void shardsLeaveBeforeAJumpOfTheClockIsBelieved() {
+        start(2);
+        cluster.nodes.get(0).jumpMs = 3_600_000;
+        cluster.pass(6_000);
+        assertEquals(12, cluster.nodes.get(1).servers.size());
+    }
+
+    @Test
     void aWrongClockOfRedisChangesNothing() {
         for (int i = 0; i < 3; i++) {
             cluster.add();

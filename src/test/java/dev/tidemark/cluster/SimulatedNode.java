@@ -2,6 +2,8 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
+import dev.tidemark.runtime.CheckedClock;
+import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Iterator;
@@ -32,6 +34,9 @@ final class SimulatedNode implements ShardHost {
     int starts;
     /** Time by which Redis's clock is ahead of this node's. */
     long skewMs;
+
+    /** Time by which this node's clock has jumped ahead. */
+    long jumpMs;
 
     boolean diskFull;
     boolean paused;
@@ -67,8 +72,22 @@ final class SimulatedNode implements ShardHost {
                 this,
                 probe,
                 loop,
-                clock);
+                new CheckedClock(jumping(clock)));
         node.start();
+    }
+
+    private Clock jumping(Clock right) {
+        return new Clock() {
+            @Override
+            public long wallMs() {
+                return right.wallMs() + jumpMs;
+            }
+
+            @Override
+            public long monotonicNs() {
+                return right.monotonicNs();
+            }
+        };
     }
 
     void run() {

@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.redis.RedisClusterTable;
+import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -368,7 +371,12 @@ class ShardIT {
             String last = host.produce(0, "1").json().getString("last");
             Awaitility.await("the tier has the event").until(() -> last.equals(host.api.watermark("orders")));
 
+            RedisClusterTable table = new RedisClusterTable(
+                    vertx, RedisSettings.of(RedisAddress.parse(settings.get("TIDEMARK_REDIS_URL"))), Clock.system());
+            assertEquals(1, await(table.give(0, 0, "node")).epoch());
+
             far.kill();
+            assertThrows(CompletionException.class, () -> await(table.give(0, 1, "node")));
             Awaitility.await("the shard feels cut off")
                     .until(() -> host.api.get("/health/ready").text().contains("Sentinels"));
             assertEquals(503, host.produce(1, "2").status());

@@ -9,12 +9,14 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.VertxInternal;
+import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,9 @@ public final class RedisClusterTable implements ClusterTable {
     private static final int CONNECT_MS = 2_000;
     /** Longest silence of Redis while a call is unanswered. Then a new connection may do better. */
     private static final int SILENCE_MS = 1_000;
+
+    /** Wait for a replica after which the Sentinels are asked instead. */
+    private static final int REPLICA_MS = 20;
 
     private final Vertx vertx;
     private final RedisSettings settings;
@@ -60,11 +65,32 @@ public final class RedisClusterTable implements ClusterTable {
 
     @Override
     public Future<Owner> give(int shard, long epoch, String node) {
-        return send(Scripts.eval(Scripts.CLUSTER_GIVE, settings.keys().shards())
-                        .arg(shard)
-                        .arg(epoch)
-                        .arg((epoch + 1) + " " + node))
+        Request request = Scripts.eval(Scripts.CLUSTER_GIVE, settings.keys().shards())
+                .arg(shard)
+                .arg(epoch)
+                .arg((epoch + 1) + " " + node);
+        return use(open -> checkPrimary(open).compose(checked -> open.send(request)))
                 .map(row -> owner(row.toString()));
+    }
+
+    /**
+     * Ends a connection to a primary that may have been replaced; see {@link Replicas}. Epochs that a cut-off node gave itself there would beat those
+     * of the rightful owners later.
+     */
+    private Future<?> checkPrimary(RedisLink open) {
+        PrimaryLookup lookup = settings.address().lookup();
+        if (lookup == null || lookup.isCluster()) {
+            return context.succeededFuture();
+        }
+        return open.send(Request.cmd(Command.WAIT).arg(1).arg(REPLICA_MS))
+                .compose(replicas -> Objects.requireNonNull(replicas).toInteger() > 0
+                        ? context.succeededFuture(true)
+                        : lookup.mostName(open.address(), vertx, settings))
+                .andThen((present, failure) -> {
+                    if (failure == null && !present) {
+                        open.lost(Replicas.CUT_OFF);
+                    }
+                });
     }
 
     /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
@@ -110,10 +136,13 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     private Future<Response> send(Request request) {
+        return use(open -> open.send(request));
+    }
+
+    private Future<Response> use(Function<RedisLink, Future<@Nullable Response>> command) {
         Promise<Response> answer = ((VertxInternal) vertx).getOrCreateContext().promise();
-        context.runOnContext(none -> link().compose(open -> open.send(request))
-                .<Response>map(Objects::requireNonNull)
-                .onComplete(answer));
+        context.runOnContext(none ->
+                link().compose(command).<Response>map(Objects::requireNonNull).onComplete(answer));
         return answer.future();
     }
 
