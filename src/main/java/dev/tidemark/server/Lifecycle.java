@@ -43,7 +43,7 @@ final class Lifecycle implements Service {
     private static final long QUIET_LOOK_MS = 10;
 
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
-    private static final long HAND_OVER_MS = 200;
+    private static final long HAND_OVER_MS = 1_000;
 
     private final Vertx vertx;
     private final Configuration configuration;

@@ -398,6 +398,8 @@ class ShardIT {
                 201, old.api.put("sorted", "{\"acceptance_window\":\"10m\"}").status());
         old.envelope("sorted", "time", beforeMs);
         old.envelope("imported", "id", EventId.of(new Position(beforeMs, 0)).toString());
+        // The second flush has a deadline, and so gets little to do.
+        await(old.shards.server(0).flush());
         await(old.shards.flush(0));
         await(old.shards.stop(0, true));
 
