@@ -4,6 +4,7 @@ import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.runtime.Clock;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.DuplexChannel;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -108,6 +109,8 @@ final class NodeConnections {
         ways.forEach((url, way) -> {
             if (!way.open.isEmpty() && shards.isDead(url)) {
                 for (Channel channel : List.copyOf(way.open)) {
+                    // The kernel would go on sending, and an append would arrive long after its client has moved on.
+                    channel.config().setOption(ChannelOption.SO_LINGER, 0);
                     // Vert.x would first wait until the node has taken everything.
                     var unused = channel.pipeline().firstContext().close();
                 }
