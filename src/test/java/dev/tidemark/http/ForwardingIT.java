@@ -323,6 +323,7 @@ class ForwardingIT {
         try (RawWebSocket socket = new RawWebSocket(edge.port, SUBSCRIBE).open();
                 RawClient client = heldAppend()) {
             stopped = CompletableFuture.runAsync(edge::stop);
+            assertEquals(4000, socket.closeCode());
             assertTrue(socket.raw.isClosedByServer());
             assertFalse(stopped.isDone());
             edge.shards.moveTo(edge.owner.port());
