@@ -4,7 +4,6 @@ import dev.tidemark.tier.ObjectStore;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -84,14 +83,8 @@ public final class ClusterIdentity {
     public String store(Path data) throws IOException {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
         if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {
-            Path content = Files.writeString(
-                    data.resolve("cluster.part"),
-                    JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis) + "\n");
-            try {
-                store.put(FOLDER + UUID.randomUUID() + ".json", content);
-            } finally {
-                Files.delete(content);
-            }
+            JsonObject json = JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis);
+            store.putText(FOLDER + UUID.randomUUID() + ".json", json + "\n", data.resolve("cluster.part"));
         }
         if (id.isEmpty()) {
             for (String old : claims.keySet()) {

@@ -43,8 +43,10 @@ public final class KeeperLoop {
     /** Time at which Redis last answered an append. */
     private long answeredNs;
 
-    /** Time of the first append since that answer; null if there was none. */
-    private @Nullable Long askedNs;
+    /** True if an append was sent since that answer, and the time of the first one. */
+    private boolean asked;
+
+    private long askedNs;
 
     /** Bytes that Redis may have to write before its next answer. */
     private long bytesAhead;
@@ -116,7 +118,7 @@ public final class KeeperLoop {
             return;
         }
         appender = connection;
-        askedNs = null;
+        asked = false;
         if (!trouble.isEmpty()) {
             LOG.info("connected to the live log");
         }
@@ -152,14 +154,15 @@ public final class KeeperLoop {
     /** Notes that Redis has answered an append. */
     public void answered() {
         answeredNs = clock.monotonicNs();
-        askedNs = null;
+        asked = false;
         bytesAhead = bytesInFlight();
     }
 
     /** Notes that an append was sent to Redis. */
     public void asked() {
         long nowNs = clock.monotonicNs();
-        if (askedNs == null) {
+        if (!asked) {
+            asked = true;
             askedNs = nowNs;
         }
         if (nowNs - askedNs <= BURST_NS) {

@@ -165,10 +165,10 @@ final class LocalShards implements ShardHost {
     /** Looks at the disk of all shards. If that is full, removes the directories that earlier servers have left. Blocks. */
     void lookAtDisk() {
         disk.look();
-        for (int number = 0;
-                number < configuration.get(ConfigurationKey.CLUSTER_SHARDS)
-                        && !trouble().isEmpty();
-                number++) {
+        if (trouble().isEmpty()) {
+            return;
+        }
+        for (int number = 0; number < configuration.get(ConfigurationKey.CLUSTER_SHARDS); number++) {
             try {
                 // Listed first, so that a server that begins meanwhile keeps its new directory.
                 List<Path> left = Disk.entries(

@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -14,6 +15,16 @@ public interface ObjectStore {
 
     /** Stores the content of a file. The object is safe when the call returns. */
     void put(String name, Path content) throws IOException;
+
+    /** Stores a text, by way of a file that is removed again. */
+    default void putText(String name, String text, Path scratch) throws IOException {
+        Files.writeString(scratch, text);
+        try {
+            put(name, scratch);
+        } finally {
+            Files.delete(scratch);
+        }
+    }
 
     /**
      * Reads a part of an object.

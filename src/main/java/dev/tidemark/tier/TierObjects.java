@@ -181,12 +181,7 @@ final class TierObjects {
 
     private void store(String name, String text) throws IOException {
         owner.check();
-        Files.writeString(part, text);
-        try {
-            store.put(name, part);
-        } finally {
-            Files.delete(part);
-        }
+        store.putText(name, text, part);
     }
 
     /** Removes a deleted stream, its tombstone last: a start in between leaves it out. False if some is left for the next call. */

@@ -1,7 +1,6 @@
 package dev.tidemark.tier;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -80,12 +79,7 @@ public final class TierOwner {
     /** Stores our claim as the successor of another one, from {@link #newest}. */
     public void succeed(String newest) throws IOException {
         name = OWNERS + StreamObjects.number(epochOf(newest) + 1) + "_" + server;
-        Path content = Files.writeString(data.resolve("owner.part"), "{}\n");
-        try {
-            store.put(name, content);
-        } finally {
-            Files.delete(content);
-        }
+        store.putText(name, "{}\n", data.resolve("owner.part"));
     }
 
     /**

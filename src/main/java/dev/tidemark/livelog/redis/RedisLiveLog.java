@@ -151,7 +151,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** False if this primary lacks replicas, and may have been replaced. */
     private Future<Boolean> vote(RedisLink link) {
-        return replicas.needVote()
+        return replicas.isVoteDue()
                 ? Objects.requireNonNull(settings.address().lookup())
                         .mostName(link.address(), vertx, settings)
                         .onSuccess(elected -> {

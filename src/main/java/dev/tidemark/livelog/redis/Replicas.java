@@ -70,8 +70,12 @@ public final class Replicas {
     }
 
     /** True if the Sentinels should be asked now. */
-    boolean needVote() {
+    boolean isVoteDue() {
         return needsVote && counted < asked();
+    }
+
+    private boolean mayBeCutOff() {
+        return isVoteDue() && !elected;
     }
 
     /** Takes the result of asking the Sentinels. */
@@ -117,7 +121,7 @@ public final class Replicas {
 
     /** True if events are refused now, because replicas are missing. */
     public boolean refuseAppends() {
-        return (refuses || (needVote() && !elected)) && areMissing();
+        return (refuses || mayBeCutOff()) && areMissing();
     }
 
     /** The exception for a write while replicas are missing. */
@@ -127,7 +131,7 @@ public final class Replicas {
 
     private String lack() {
         return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)"
-                + (needVote() && !elected ? ", and " + CUT_OFF : "");
+                + (mayBeCutOff() ? ", and " + CUT_OFF : "");
     }
 
     /** A sentence for operators; empty if there are enough replicas. */
