@@ -66,6 +66,8 @@ public final class Archive implements AutoCloseable {
      */
     private final LinkedHashMap<StreamArchive, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
+    private volatile boolean ended;
+
     /** Archives that take the time from the machine. */
     public Archive(Path root, Limits limits) {
         this(root, limits, Clock.system()::wallMs);
@@ -132,9 +134,9 @@ public final class Archive implements AutoCloseable {
         return (int) block;
     }
 
-    /** The newest event of all archives when this process began; {@link Position#ZERO} if none is known. */
-    public Position newestAtStart() {
-        return newest.atStart();
+    /** The newest event of all archives; {@link Position#ZERO} if none is known. */
+    public Position newest() {
+        return newest.look();
     }
 
     /** Notes that an event is archived and forced. */
@@ -338,6 +340,17 @@ public final class Archive implements AutoCloseable {
         synchronized (open) {
             return open.size();
         }
+    }
+
+    /** Closes all archives for good. A read that comes late fails, because nobody would close its files. */
+    public void end() {
+        ended = true;
+        close();
+    }
+
+    /** True from {@link #end} on. */
+    public boolean hasEnded() {
+        return ended;
     }
 
     /** Closes all archives and leaves the markers of a clean stop. An archive that is used again opens again. */

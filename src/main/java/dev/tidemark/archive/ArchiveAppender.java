@@ -104,10 +104,11 @@ public interface ArchiveAppender extends ArchiveReader {
      * @param olderThan a file goes if all its events are older than this
      * @param bytesMax files go until the archive has no more bytes than this
      * @param keptMs events that came so many milliseconds before W, or later, stay in any case; 0 for none
+     * @param through a file with a later event stays in any case
      * @return the last event of the oldest file that is left, or a position before it; {@link Position#MAX} if that is the newest one
      * @throws ArchiveException if files were lost that must be folded again first, or if a file can't be removed
      */
-    Position prune(Position olderThan, long bytesMax, long keptMs);
+    Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
 
     /** Closes files; the next call opens them again. */
     void close();

@@ -60,6 +60,11 @@ public interface ArchiveReader {
         return false;
     }
 
+    /** The same for a page of {@link #readReverse}. */
+    default boolean isFar(Position before, Position from) {
+        return false;
+    }
+
     /**
      * The oldest events with {@code after < id <= through}.
      *

@@ -178,8 +178,11 @@ public final class Node implements ShardMap {
         }
     }
 
+    /** True if news are to be expected. A shard that is prepared here may be given at any moment, and has no server until we hear of that. */
     private boolean isMoving() {
-        return picture.urls.contains("") || members.calmForMs() < BEAT_MS;
+        return picture.urls.contains("")
+                || members.calmForMs() < BEAT_MS
+                || !hosted.prepared().isEmpty();
     }
 
     private NodeLine line() {

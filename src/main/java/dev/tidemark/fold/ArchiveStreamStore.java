@@ -20,6 +20,8 @@ import io.vertx.core.Future;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,10 +38,21 @@ public final class ArchiveStreamStore implements StreamStore {
     private final StreamRecords records;
     private final LiveLogAdmin liveLog;
     private final FoldWorkers fold;
+    private final @Nullable ObjIntConsumer<StreamId> removeCopy;
     /** Records of streams by incarnation. A record decides the roll period and the settings of its archive. */
     private final Map<StreamId, StreamRecord> known = new ConcurrentHashMap<>();
 
-    public ArchiveStreamStore(Archive archive, StreamRecords records, LiveLogAdmin liveLog, FoldWorkers fold) {
+    /**
+     * @param removeCopy takes a deleted stream with its number of stripes, removes its copy some time, and then calls {@link #dropTombstone}; null
+     *     if no copy needs the tombstone
+     */
+    public ArchiveStreamStore(
+            Archive archive,
+            StreamRecords records,
+            LiveLogAdmin liveLog,
+            FoldWorkers fold,
+            @Nullable ObjIntConsumer<StreamId> removeCopy) {
+        this.removeCopy = removeCopy;
         this.archive = archive;
         this.records = records;
         this.liveLog = liveLog;
@@ -229,11 +242,22 @@ public final class ArchiveStreamStore implements StreamStore {
                 .compose(quiet -> liveLog.delete(stream, stripes))
                 .compose(deleted -> fold.of(stream).exclusively(stream, () -> {
                     archive.delete(stream);
-                    records.remove(stream);
+                    if (removeCopy == null) {
+                        records.remove(stream);
+                    } else {
+                        removeCopy.accept(stream, stripes);
+                    }
                     known.remove(stream);
                     fold.of(stream).forget(stream);
                     return stream;
                 }))
+                .mapEmpty();
+    }
+
+    /** Removes the last trace of a deleted stream. */
+    public Future<Void> dropTombstone(StreamId stream) {
+        return fold.of(stream)
+                .exclusively(stream, Executors.callable(() -> records.remove(stream)))
                 .mapEmpty();
     }
 

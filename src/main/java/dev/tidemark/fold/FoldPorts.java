@@ -14,6 +14,7 @@ import java.util.function.Function;
  *
  * @param archives gives the archive of a stream, always the same object for the same incarnation; called on the fold/trim verticle
  * @param safe nothing above this mark is trimmed
+ * @param prunable no archive file with an event above this mark is removed
  */
 public record FoldPorts(
         SealedChunks keepers,
@@ -22,4 +23,5 @@ public record FoldPorts(
         Function<StreamId, ? extends ArchiveAppender> archives,
         TrimBounds bounds,
         SafeMark safe,
+        SafeMark prunable,
         Clock clock) {}

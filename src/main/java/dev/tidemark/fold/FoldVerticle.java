@@ -143,7 +143,13 @@ final class FoldVerticle extends VerticleBase {
     private Position pruneNow(LiveStream stream, Position olderThan, long bytesMax) {
         return stopped || stream.isDeleted()
                 ? Position.MAX
-                : ports.archives().apply(stream.id()).prune(olderThan, bytesMax, ArchivedStripes.neededMs(stream));
+                : ports.archives()
+                        .apply(stream.id())
+                        .prune(
+                                olderThan,
+                                bytesMax,
+                                ArchivedStripes.neededMs(stream),
+                                ports.prunable().of(stream.id()));
     }
 
     /** Completes when nothing of a stream is under way any more, including calls to Redis. */

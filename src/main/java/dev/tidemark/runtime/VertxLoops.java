@@ -3,6 +3,8 @@ package dev.tidemark.runtime;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The event loops of a Vert.x instance. There is one object for each thread, and all contexts of that thread share it, also those of single
@@ -10,11 +12,11 @@ import io.vertx.core.internal.ContextInternal;
  */
 public final class VertxLoops implements EventLoop.Current {
     private final Vertx vertx;
-    private final ThreadLocal<EventLoop> loops;
+    /** No thread local: the threads would keep the loops of every shard that was ever here. */
+    private final Map<Thread, EventLoop> loops = new ConcurrentHashMap<>();
 
     public VertxLoops(Vertx vertx) {
         this.vertx = vertx;
-        loops = ThreadLocal.withInitial(this::here);
     }
 
     /** @throws IllegalStateException if the caller isn't on an event loop */
@@ -23,7 +25,7 @@ public final class VertxLoops implements EventLoop.Current {
         if (!Context.isOnEventLoopThread()) {
             throw new IllegalStateException("this is done on an event loop, not on " + Thread.currentThread());
         }
-        return loops.get();
+        return loops.computeIfAbsent(Thread.currentThread(), this::here);
     }
 
     /**
@@ -35,9 +37,9 @@ public final class VertxLoops implements EventLoop.Current {
         LoopTurns.add(there.nettyEventLoop(), () -> there.dispatch(v -> step.run()));
     }
 
-    private EventLoop here() {
+    private EventLoop here(Thread thread) {
         Context context = vertx.getOrCreateContext();
-        Thread thread = Thread.currentThread();
+
         return new EventLoop() {
             @Override
             public void post(Runnable task) {

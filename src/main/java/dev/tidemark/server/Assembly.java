@@ -113,14 +113,30 @@ public final class Assembly implements ArchivedState {
         tierRules = tier == null
                 ? TierRules.NONE
                 : new TierRules(
-                        tier.trimmable(), tier.leavable(), configuration.get(ConfigurationKey.TIER_LOCAL_MAX_AGE));
+                        tier.trimmable(),
+                        tier.prunable(),
+                        tier.leavable(),
+                        configuration.get(ConfigurationKey.TIER_LOCAL_MAX_AGE));
         pressure = new MemoryPressure(
                 new Windows(), configuration.get(ConfigurationKey.REDIS_MEMORY_HIGH), clock, keepers::liveLogRoom);
         fold = FoldWorkers.over(
-                new FoldPorts(keepers, managed, managed, this::archive, pressure, tierRules.trimmable(), clock),
+                new FoldPorts(
+                        keepers,
+                        managed,
+                        managed,
+                        this::archive,
+                        pressure,
+                        tierRules.trimmable(),
+                        tierRules.prunable(),
+                        clock),
                 callers,
                 FOLD_LANES);
-        store = new ArchiveStreamStore(found.archive(), found.records(), managed, fold);
+        store = new ArchiveStreamStore(
+                found.archive(),
+                found.records(),
+                managed,
+                fold,
+                tier == null || configuration.start().isShard() ? null : tier::purgeLater);
         sources = new AdoptedSources(
                 vertx,
                 configuration,
@@ -150,7 +166,7 @@ public final class Assembly implements ArchivedState {
         retention = new RetentionVerticle(
                 streams, fold, pressure, tierRules, liveLog.replicas::areMissing, this::redisMemory, clock, lagMs);
         reads = reads();
-        audits = new Audits(streams::view, reads, clock);
+        audits = new Audits(streams::view, reads, configuration.servers(), clock);
         disk = disk();
         edges = new Edges(vertx, configuration, found.access(), clock);
     }

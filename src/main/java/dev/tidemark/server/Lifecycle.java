@@ -51,7 +51,11 @@ final class Lifecycle implements Service {
     private final StartSteps steps;
 
     private volatile int port;
+    // Made by the start, or earlier by the preparation of a shard.
     private @Nullable ShardData shardData;
+    private volatile @Nullable DataDirectory locked;
+    private volatile @Nullable Archive archives;
+
     private volatile @Nullable Backend backend;
     /** The parts of the running server; null before that. */
     volatile @Nullable Assembly parts;
@@ -92,9 +96,9 @@ final class Lifecycle implements Service {
         return steps.stop();
     }
 
-    /** Copies from the tier what the start of a shard will need. That start must not begin before this has ended. */
+    /** Copies from the tier what the start of a shard will need. Neither start nor stop may begin before this has ended. */
     Future<Void> prepareShard() {
-        return shardData().prepare();
+        return lockData().compose(data -> shardData().prepare(data, () -> archive(data)));
     }
 
     private synchronized ShardData shardData() {
@@ -163,8 +167,15 @@ final class Lifecycle implements Service {
     // ---- the steps
 
     private Future<DataDirectory> lockData() {
+        DataDirectory held = locked;
+        if (held != null) {
+            return Future.succeededFuture(held);
+        }
         return vertx.executeBlocking(() -> DataDirectory.open(configuration.get(ConfigurationKey.DATA)))
-                .onSuccess(data -> steps.undoBy(() -> blocking(data::close)))
+                .onSuccess(data -> {
+                    locked = data;
+                    steps.undoBy(() -> blocking(data::close));
+                })
                 .recover(refusal -> {
                     boolean wait = configuration.start().standby()
                             && !steps.areStopping()
@@ -238,6 +249,25 @@ final class Lifecycle implements Service {
         return listing;
     }
 
+    /** The archives in the data directory. Blocks. */
+    private Archive archive(DataDirectory data) {
+        Archive made = archives;
+        if (made == null) {
+            made = new Archive(data.archive(), configuration.limits(), clock::wallMs);
+            archives = made;
+            steps.undoBy(() -> blocking(this::closeArchives));
+        }
+        return made;
+    }
+
+    private void closeArchives() {
+        Archive open = archives;
+        archives = null;
+        if (open != null) {
+            open.end();
+        }
+    }
+
     /** Finds out what the previous server left, and reserves new ids. Blocks. */
     private Assembly.Found prepare(
             DataDirectory data,
@@ -245,12 +275,11 @@ final class Lifecycle implements Service {
             StreamRecords records,
             StreamRecords.Listing listing,
             @Nullable TierOwner tierOwner) {
-        Archive.checkLimits(configuration.limits());
-        Archive archive = new Archive(data.archive(), configuration.limits(), clock::wallMs);
+        Archive archive = archive(data);
         AcknowledgedFile acknowledged = data.acknowledged();
         steps.undoBy(() -> blocking(acknowledged::close));
         ReservationFile file = data.reservation();
-        Position archived = archive.newestAtStart();
+        Position archived = archive.newest();
         boolean hadStreams = configuration.textOrNull(ConfigurationKey.TIER_URL) != null
                 && !listing.streams().isEmpty();
         Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, live.facts(), clock);
@@ -277,7 +306,7 @@ final class Lifecycle implements Service {
                 live.liveLog().isAlone());
         ids.begin();
         steps.undoBy(() -> blocking(() -> {
-            archive.close();
+            closeArchives();
             writeDown(ids, file, redis);
         }));
         return new Assembly.Found(
@@ -334,7 +363,14 @@ final class Lifecycle implements Service {
                         ? Future.succeededFuture()
                         : listen().compose(listening -> warmUp(found)))
                 .onSuccess(ready -> {
-                    steps.undoBy(background::ended);
+                    steps.undoBy(() -> {
+                        if (configuration.start().isShard()) {
+                            // The next owner does all that, and subscribers mustn't wait for an upload.
+                            Objects.requireNonNull(parts.tier).end();
+                            parts.reads.stop();
+                        }
+                        return background.ended();
+                    });
                     background.start();
                     HeapReturn.every(idleAfterMs);
                 });

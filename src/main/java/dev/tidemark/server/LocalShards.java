@@ -19,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +39,12 @@ final class LocalShards implements ShardHost {
     /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
     private static final long REST_MS = 300;
 
+    /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
+    private static final long PREPARED_MS = 60_000;
+
+    /** Time between two looks for directories that earlier servers have left. The second look that finds one removes it. */
+    private static final long SWEEP_NS = TimeUnit.DAYS.toNanos(1);
+
     private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
@@ -53,10 +60,15 @@ final class LocalShards implements ShardHost {
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
 
+    // Used by lookAtDisk, on one worker at a time.
+    private final Set<Path> leftOver = ConcurrentHashMap.newKeySet();
+    private volatile long sweepAtNs;
+
     LocalShards(Vertx vertx, Configuration configuration, Clock clock) {
         this.vertx = vertx;
         this.configuration = configuration;
         this.clock = clock;
+        sweepAtNs = clock.monotonicNs();
         Path data = configuration.get(ConfigurationKey.DATA);
         disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
     }
@@ -69,6 +81,8 @@ final class LocalShards implements ShardHost {
 
         /** Completes when nothing works in the shard's directories any more: no earlier server, and no preparation. */
         private Future<Void> prepared = Future.succeededFuture();
+
+        private boolean started;
 
         /** True if the last flush reached the tier. */
         private volatile boolean flushed;
@@ -101,12 +115,16 @@ final class LocalShards implements ShardHost {
 
     private Shard of(int number, long epoch) {
         Shard known = shards.get(number);
-        if (known != null && known.epoch == epoch) {
-            return known;
+        if (known != null) {
+
+            if (known.epoch == epoch) {
+                return known;
+            }
+            discard(number, known);
         }
 
         Shard fresh = new Shard(configuration.ofShard(number, epoch));
-        Future<Void> idle = known == null ? stops.getOrDefault(number, fresh.prepared) : known.prepared;
+        Future<Void> idle = stops.getOrDefault(number, fresh.prepared);
         // An earlier process may have had the same epoch, if Redis has lost the table since.
         fresh.prepared = idle.transform(ended -> remove(fresh.data));
         shards.put(number, fresh);
@@ -126,13 +144,34 @@ final class LocalShards implements ShardHost {
     public Future<Void> prepare(int number, long epoch) {
         Shard shard = of(number, epoch);
         shard.prepared = shard.prepared.transform(ended -> shard.server.prepareShard());
-        return shard.prepared;
+        return shard.prepared.andThen(ended -> vertx.setTimer(PREPARED_MS, timer -> expire(number, epoch)));
+    }
+
+    private void expire(int number, long epoch) {
+        Shard shard = shards.get(number);
+        if (shard != null && shard.epoch == epoch && !shard.started && shard.prepared.isComplete()) {
+            discard(number, shard);
+        }
+    }
+
+    /** Closes and removes the files of a server that was prepared, but never started. */
+    private void discard(int number, Shard shard) {
+        ended(number, shard.prepared.transform(ended -> shard.server.stop()).compose(stopped -> remove(shard.data)));
+        shards.remove(number);
+    }
+
+    private void ended(int number, Future<Void> end) {
+        // A future of its own, because a composed one would keep the server in memory.
+        Promise<Void> gone = Promise.promise();
+        end.onComplete(gone);
+        stops.put(number, gone.future());
     }
 
     @Override
     public Future<Void> start(int number, long epoch) {
         long beganNs = clock.monotonicNs();
         Shard shard = of(number, epoch);
+        shard.started = true;
         return shard.prepared
                 .transform(ended -> vertx.deployVerticle(shard))
                 .compose(deployed -> shard.call(Lifecycle::start).timeout(START_SECONDS_MAX, TimeUnit.SECONDS))
@@ -162,20 +201,29 @@ final class LocalShards implements ShardHost {
         return disk.failure();
     }
 
-    /** Looks at the disk of all shards. If that is full, removes the directories that earlier servers have left. Blocks. */
+    /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
     void lookAtDisk() {
         disk.look();
-        if (trouble().isEmpty()) {
+        boolean full = !trouble().isEmpty();
+        if (!full && clock.monotonicNs() - sweepAtNs < 0) {
             return;
         }
+        sweepAtNs = clock.monotonicNs() + SWEEP_NS;
+        Set<Path> old = Set.copyOf(leftOver);
+        leftOver.clear();
         for (int number = 0; number < configuration.get(ConfigurationKey.CLUSTER_SHARDS); number++) {
             try {
                 // Listed first, so that a server that begins meanwhile keeps its new directory.
                 List<Path> left = Disk.entries(
                         Disk.directoryOf(configuration.ofShard(number, 1).get(ConfigurationKey.DATA)));
                 for (Path directory : left) {
-                    if (!isUsed(number, directory)) {
+                    if (isUsed(number, directory)) {
+                        continue;
+                    }
+                    if (full || old.contains(directory)) {
                         Disk.deleteTree(directory);
+                    } else {
+                        leftOver.add(directory);
                     }
                 }
             } catch (IOException e) {
@@ -203,12 +251,10 @@ final class LocalShards implements ShardHost {
         Future<Void> stopped = released.transform(ended -> shard.call(Lifecycle::stop));
         // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
         boolean handedOver = inOrder && shard.flushed;
-        // A future of its own, because a composed one would keep the server in memory.
-        Promise<Void> gone = Promise.promise();
-        stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
-                .compose(ended -> handedOver ? remove(shard.data) : Future.succeededFuture())
-                .onComplete(gone);
-        stops.put(number, gone.future());
+        ended(
+                number,
+                stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
+                        .compose(ended -> handedOver ? remove(shard.data) : Future.succeededFuture()));
         return inOrder ? released : stopped;
     }
 

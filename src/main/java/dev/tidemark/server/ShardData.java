@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -40,24 +41,24 @@ final class ShardData {
         this.configuration = configuration;
     }
 
-    /** Copies the streams while another owner still serves them. {@link #fill} then copies only those that have changed in the tier. */
-    Future<Void> prepare() {
+    /** Copies and opens the streams while another owner still serves them. {@link #fill} then copies only those that have changed in the tier. */
+    Future<Void> prepare(DataDirectory data, Supplier<Archive> archive) {
         return TierParts.onWorker(vertx, () -> {
-                    try (DataDirectory data = DataDirectory.open(configuration.get(ConfigurationKey.DATA))) {
-                        TierOwner owner = owner(data);
-                        if (owner.newest().isEmpty()) {
-                            throw noTier();
-                        }
-                        return copy(data, owner, UnaryOperator.identity());
+                    TierOwner owner = owner(data);
+                    if (owner.newest().isEmpty()) {
+                        throw noTier();
                     }
+                    copy(data, owner, UnaryOperator.identity());
+                    Objects.requireNonNull(restore).open(archive.get());
+                    return owner;
                 })
                 .mapEmpty();
     }
 
-    private int copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
+    private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
         Restore same = Objects.requireNonNullElseGet(restore, () -> TierParts.restore(url()));
         restore = same;
-        return same.run(
+        var unused = same.run(
                 data.archive(),
                 owner.listForRestore(),
                 present,
@@ -93,8 +94,7 @@ final class ShardData {
         Future<TierOwner> owner = claimTier(data, liveLog);
         return Future.join(known, reserved, owner)
                 .compose(ours -> TierParts.onWorker(vertx, () -> {
-                    var unused =
-                            copy(data, owner.result(), inTier -> known.result().getOrDefault(inTier.id(), inTier));
+                    copy(data, owner.result(), inTier -> known.result().getOrDefault(inTier.id(), inTier));
                     addMissing(data.archive(), known.result().values());
                     data.reservation().restore(reserved.result());
                     return owner.result();

@@ -60,7 +60,8 @@ final class ShardRehearsal {
 
     private Future<Void> runFrom(int time) {
         Lifecycle server = new Lifecycle(vertx, configuration.ofRehearsal(name, clock.wallMs()), clock);
-        return server.start()
+        return (time == 1 ? Future.succeededFuture() : server.prepareShard())
+                .transform(prepared -> server.start())
                 .compose(started -> server.listen())
                 .compose(ready -> use(server, time == TIMES))
                 .eventually(server::stop)
@@ -73,8 +74,11 @@ final class ShardRehearsal {
                 .compose(read -> subscribe(server))
                 .compose(read -> parts(server).retention.foldNow(NAME))
                 .compose(read -> send(server, HttpMethod.GET, STREAM + "/events", ""))
-                .transform(read ->
-                        last ? remove(server) : tier(server).finish(UPLOAD_MS).mapEmpty());
+                .transform(read -> last ? remove(server) : handOver(server));
+    }
+
+    private static Future<Void> handOver(Lifecycle server) {
+        return server.flush().timeout(UPLOAD_MS, TimeUnit.MILLISECONDS).transform(flushed -> server.release());
     }
 
     /** Subscribers come back in the first moments of a take-over. */
@@ -97,10 +101,6 @@ final class ShardRehearsal {
         return send(server, HttpMethod.DELETE, STREAM, "")
                 .compose(deleted -> parts(server).found.live().liveLog().forget())
                 .otherwiseEmpty();
-    }
-
-    private static TierParts tier(Lifecycle server) {
-        return Objects.requireNonNull(parts(server).tier);
     }
 
     private static Assembly parts(Lifecycle server) {

@@ -65,7 +65,7 @@ public final class TierParts {
     /** Reads of older events, which mustn't hold up those of local files. */
     final Workers reads;
 
-    /** A shard's deleted streams of which something may be left, with their numbers of stripes. Any thread. */
+    /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
 
     private TierParts(Vertx vertx, Tier tier, boolean required, boolean ofShard, Clock clock, Assembly parts) {
@@ -108,7 +108,7 @@ public final class TierParts {
                 Objects.requireNonNullElseGet(
                         parts.found.tierOwner(), () -> new TierOwner(store, data.id(), 0, data.path())),
                 data.path(),
-                configuration.start().isShard() ? configuration.get(ConfigurationKey.CLUSTER_SHARDS) : 1,
+                configuration.servers(),
                 new Tier.Pace(
                         configuration.get(ConfigurationKey.TIER_MAX_LAG),
                         configuration.get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE),
@@ -217,6 +217,11 @@ public final class TierParts {
         return required ? tier::safe : SafeMark.NOT_NEEDED;
     }
 
+    /** The mark up to which retention may remove files. If a tier that isn't required is away, the limits of the disk come first. */
+    SafeMark prunable() {
+        return stream -> required || figures().isReached() ? tier.safe(stream) : Position.MAX;
+    }
+
     /** The mark up to which archive files may leave the local disk. */
     SafeMark leavable() {
         return tier::readable;
@@ -236,12 +241,12 @@ public final class TierParts {
                         done -> figures().isReached() ? purge(BEAT_PURGES_MAX) : Future.<Void>succeededFuture());
     }
 
-    /** Has the rest of a shard's deleted stream removed with one of the next beats. */
+    /** Has the rest of a deleted stream removed with one of the next beats. */
     void purgeLater(StreamId stream, int stripes) {
         deleted.put(stream, stripes);
     }
 
-    /** Removes deleted streams from Redis and from the tier. The tombstone in Redis goes last, so the next owner can finish this. */
+    /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */
     private Future<Void> purge(int most) {
         RedisLiveLog liveLog = parts.found.live().liveLog();
         Map.Entry<StreamId, Integer> next =
@@ -254,10 +259,11 @@ public final class TierParts {
                 .compose(gone -> uploads.call(() -> tier.upload.remove(stream)))
                 .compose(whole -> !whole
                         ? Future.succeededFuture()
-                        : liveLog.dropTombstone(stream).compose(dropped -> {
-                            deleted.remove(stream);
-                            return most > 1 ? purge(most - 1) : Future.succeededFuture();
-                        }));
+                        : (ofShard ? liveLog.dropTombstone(stream) : parts.store.dropTombstone(stream))
+                                .compose(dropped -> {
+                                    deleted.remove(stream);
+                                    return most > 1 ? purge(most - 1) : Future.succeededFuture();
+                                }));
     }
 
     private Future<?> upload() {

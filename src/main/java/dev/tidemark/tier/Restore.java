@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -43,6 +44,9 @@ public final class Restore {
 
     /** The streams that earlier runs have written. */
     private final Set<Backed> written = new HashSet<>();
+
+    /** The archives that {@link #open} has opened; null before that. */
+    private @Nullable Archive opened;
 
     /** The records that were read so far. An object never changes. */
     private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
@@ -108,7 +112,7 @@ public final class Restore {
         List<Backed> all = streams(listing, present, neededMs);
         List<Backed> streams =
                 all.stream().filter(stream -> !written.contains(stream)).toList();
-        written.retainAll(new HashSet<>(all));
+        forgetAllBut(new HashSet<>(all));
         removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
         for (Backed stream : streams) {
@@ -116,14 +120,25 @@ public final class Restore {
         }
         ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
-            SideBySide.run(
-                    streams,
-                    stream -> rebuild(
-                            new ArchiveRebuild(archives, stream.record(), stream.needed(), foldMs::set), stream),
-                    report);
+            SideBySide.run(streams, stream -> rebuild(archives, stream, stream.needed(), foldMs::set), report);
         }
         written.addAll(streams);
         return all.size();
+    }
+
+    /** Opens the streams that were written, for the server that will use them. A later run releases those that it writes anew. */
+    public void open(Archive archives) throws IOException {
+        opened = archives;
+        SideBySide.run(written, stream -> archives.stream(stream.record()).prove(), end -> {});
+    }
+
+    private void forgetAllBut(Set<Backed> present) {
+        for (Backed stream : written) {
+            if (opened != null && !present.contains(stream)) {
+                opened.release(stream.record().id());
+            }
+        }
+        written.retainAll(present);
     }
 
     /** The time before the end of a stream whose events a server needs to start. */
@@ -174,17 +189,14 @@ public final class Restore {
         for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
             StreamRecord record = present.apply(record(entry.getValue()));
             if (!record.deleted()) {
-                SegmentChain segments =
-                        SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.ofShard());
+                SegmentChain segments = SegmentChain.of(
+                                parts.getOrDefault(entry.getKey(), List.of()), listing.ofShard())
+                        .behind(pruned.getOrDefault(entry.getKey(), Position.ZERO));
                 long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
                 Position needed = new Position(Math.max(0, fromMs), 0);
                 newest.merge(
                         record.id().name(),
-                        new Backed(
-                                record,
-                                segments.newest(needed),
-                                pruned.getOrDefault(entry.getKey(), Position.ZERO),
-                                needed),
+                        new Backed(record, segments, pruned.getOrDefault(entry.getKey(), Position.ZERO), needed),
                         (one, other) ->
                                 one.record().createdMs() > other.record().createdMs() ? one : other);
             }
@@ -202,7 +214,28 @@ public final class Restore {
         return record;
     }
 
-    private Restored rebuild(ArchiveRebuild archive, Backed stream) throws IOException {
+    /**
+     * Writes an archive from a position on. Begins earlier if the first segment is damaged: only a good one tells what came before, and
+     * without that all older events would count as lost.
+     */
+    private Restored rebuild(Archive archives, Backed stream, Position needed, LongConsumer foldMs) throws IOException {
+        SegmentChain segments = stream.segments().newest(needed);
+        Restored restored = write(
+                new ArchiveRebuild(archives, stream.record(), needed, foldMs),
+                new Backed(stream.record(), segments, stream.pruned(), needed));
+        if (segments.equals(stream.segments())
+                || restored.damage().stream()
+                        .noneMatch(what ->
+                                what.startsWith(segments.first().object().name()))) {
+            return restored;
+        }
+        archives.delete(stream.record().id());
+        Position earlier =
+                Position.min(segments.skipped(), segments.first().range().after());
+        return rebuild(archives, stream, new Position(earlier.ms(), 0), foldMs);
+    }
+
+    private Restored write(ArchiveRebuild archive, Backed stream) throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
             // What lies before the first wanted segment isn't missing.

@@ -111,7 +111,11 @@ record SegmentChain(List<Part> parts, Position skipped) {
 
     /** The same chain, after retention has removed everything up to a position. */
     SegmentChain behind(Position pruned) {
-        return new SegmentChain(parts, Position.max(skipped, pruned));
+        return new SegmentChain(
+                parts.stream()
+                        .filter(part -> part.range.through().isAfter(pruned))
+                        .toList(),
+                Position.max(skipped, pruned));
     }
 
     /** The chain without its first parts. */

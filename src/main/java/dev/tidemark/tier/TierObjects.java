@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,7 +68,7 @@ final class TierObjects {
 
     private final Deque<Replaced> replaced = new ArrayDeque<>();
 
-    /** Segments to delete, oldest first. A later owner would find them needless again. */
+    /** Objects to delete, oldest first. A later owner would find them needless again. */
     private final Deque<String> expired = new ArrayDeque<>();
 
     private record Replaced(String name, long atNs) {}
@@ -114,10 +115,16 @@ final class TierObjects {
             SegmentChain segments =
                     SegmentChain.of(all, owner.isOfShard()).behind(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
-            all.stream()
-                    .filter(one -> !segments.parts().contains(one) && segments.covers(one))
-                    .forEach(one -> replaced.add(new Replaced(one.object().name(), clock.monotonicNs())));
+            Set<Part> used = new HashSet<>(segments.parts());
+            for (Part one : all) {
+                if (!one.range().through().isAfter(segments.skipped())) {
+                    expired.add(one.object().name());
+                } else if (!used.contains(one) && segments.covers(one)) {
+                    replaced.add(new Replaced(one.object().name(), clock.monotonicNs()));
+                }
+            }
         });
+        expired.addAll(owner.outdated());
         index.loaded(copied);
     }
 
@@ -225,16 +232,19 @@ final class TierObjects {
      *
      * @param awaited true if a client waits for it
      */
-    long storeSegment(StreamId stream, ArchiveReader archive, boolean awaited) throws IOException {
+    long storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
+            throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
         Position begin = localBegin(archive);
         if (begin.isAfter(segments.through()) && !segments.isEmpty()) {
-            // Retention was faster than the uploads. What is older has expired, too, so one segment replaces all.
+            // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
             index.put(objects, new Copied(segments, null));
             return storeFrom(objects, archive, segments, Position.ZERO);
         }
-        if (!segments.isEmpty() && isWrittenAgain(segments.last(), archive, awaited)) {
+        if (!segments.isEmpty()
+                && expireTogether(segments.through(), archive.readableThrough(), settings)
+                && isWrittenAgain(segments.last(), archive, awaited)) {
             long stored = storeFrom(
                     objects, archive, segments, segments.last().range().after());
             if (stored > 0) {
@@ -243,6 +253,12 @@ final class TierObjects {
             full.add(segments.last().object().name());
         }
         return storeFrom(objects, archive, segments, segments.through());
+    }
+
+    /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
+    private static boolean expireTogether(Position one, Position other, StreamSettings settings) {
+        long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
+        return settings.archiveMaxAgeMs() == Units.NONE || one.ms() / spanMs == other.ms() / spanMs;
     }
 
     private static Position localBegin(ArchiveReader archive) {

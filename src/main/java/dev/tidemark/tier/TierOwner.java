@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class TierOwner {
     private static final String OWNERS = "owner/";
 
+    /** Number of claims that stay, for people who look into a failure. Only the newest one is needed. */
+    static final int CLAIMS_KEPT = 8;
+
     private final ObjectStore store;
     private final String server;
     private final Path data;
@@ -24,6 +27,9 @@ public final class TierOwner {
 
     /** The listing that the archives were restored from, until uploads begin. */
     private @Nullable TierListing restored;
+
+    /** The claims at the last look, oldest first. */
+    private List<String> claims = List.of();
 
     private volatile boolean fenced;
 
@@ -45,7 +51,7 @@ public final class TierOwner {
 
     /** True if the last owner of a store was a shard's server. */
     static boolean isOfShard(ObjectStore store) throws IOException {
-        return newest(store).matches(OWNERS + "\\d+_\\d{19}-.*");
+        return last(claims(store)).matches(OWNERS + "\\d+_\\d{19}-.*");
     }
 
     /** True once a {@link #check} has found a later claim. Any thread. */
@@ -68,12 +74,23 @@ public final class TierOwner {
 
     /** The claim that counts now; empty if no server has ever used the store. */
     public String newest() throws IOException {
-        return newest(store);
+        claims = claims(store);
+        return last(claims);
     }
 
-    private static String newest(ObjectStore store) throws IOException {
-        List<ObjectStore.Stored> owners = store.list(OWNERS, "", Integer.MAX_VALUE);
-        return owners.isEmpty() ? "" : owners.get(owners.size() - 1).name();
+    /** The claims that {@link #newest} has seen, and that can be deleted. */
+    List<String> outdated() {
+        return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT));
+    }
+
+    private static List<String> claims(ObjectStore store) throws IOException {
+        return store.list(OWNERS, "", Integer.MAX_VALUE).stream()
+                .map(ObjectStore.Stored::name)
+                .toList();
+    }
+
+    private static String last(List<String> claims) {
+        return claims.isEmpty() ? "" : claims.get(claims.size() - 1);
     }
 
     /** Stores our claim as the successor of another one, from {@link #newest}. */

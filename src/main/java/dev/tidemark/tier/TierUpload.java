@@ -8,9 +8,11 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +39,9 @@ public final class TierUpload {
     /** Segments of one stream before others have their turn. */
     private static final int TURN_SEGMENTS = 8;
 
+    /** Records that are compared in one beat. */
+    private static final int BEAT_RECORDS = 16;
+
     private static final long RETRY_NS_MIN = 1_000_000_000L;
     private static final long RETRY_NS_MAX = 30_000_000_000L;
     private static final long OWNER_LOOK_NS = 60_000_000_000L;
@@ -49,6 +54,9 @@ public final class TierUpload {
     private final int uploadsPerMinute;
     private final boolean filesLeave;
     private final Map<StreamId, Progress> streams = new HashMap<>();
+
+    /** Streams whose stored records may be older than their settings, because an earlier server had no time to store them. */
+    private final Deque<StreamId> uncompared = new ArrayDeque<>();
 
     private final TierFigures figures;
 
@@ -125,7 +133,7 @@ public final class TierUpload {
         run(true);
     }
 
-    /** Deletes the rest of deleted streams, before a single server stops. The next start wouldn't know of them. */
+    /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
     public void finishDeleting() {
         while (deleting) {
             run(false);
@@ -168,18 +176,25 @@ public final class TierUpload {
             objects.load();
             lookAtOwner();
             Collection<Source> present = sources.get();
-            if (streams.isEmpty()) {
+            boolean first = streams.isEmpty() && !present.isEmpty();
+            if (first) {
                 SideBySide.run(present, this::learnStart, learnt -> {});
             }
             for (Source source : present) {
-                look(source);
+                if (!stopped) {
+                    look(source);
+                }
             }
             for (Progress stream : due(everything)) {
                 if (!stopped) {
                     upload(stream, everything, false);
                 }
             }
-            objects.removeExpired();
+            // Clients wait for the first look.
+            if (!first && !stopped) {
+                compareRecords();
+                objects.removeExpired();
+            }
             removeGone(present);
             figures.good();
             retryNs = RETRY_NS_MIN;
@@ -232,6 +247,8 @@ public final class TierUpload {
             if (!source.settings().equals(stream.recorded)) {
                 if (stream.recorded != null || !objects.hasRecord(source.id())) {
                     objects.storeRecord(source.id(), record(archive));
+                } else {
+                    uncompared.add(source.id());
                 }
                 stream.recorded = source.settings();
             }
@@ -248,6 +265,21 @@ public final class TierUpload {
             // The stream was just deleted, or its files can't be read: the fold tells of that.
             LOG.debug("{} isn't copied now: {}", source.id(), e.getMessage());
             stream.behindSinceNs = 0;
+        }
+    }
+
+    private void compareRecords() throws IOException {
+        for (int i = 0; i < BEAT_RECORDS && !uncompared.isEmpty(); i++) {
+            Progress stream = streams.get(uncompared.element());
+            try {
+                if (stream != null) {
+                    objects.storeRecord(
+                            stream.source.id(), record(stream.source.archive().get()));
+                }
+            } catch (RuntimeException e) {
+                LOG.debug("the record of {} is left to its next upload: {}", uncompared.element(), e.getMessage());
+            }
+            uncompared.remove();
         }
     }
 
@@ -320,7 +352,7 @@ public final class TierUpload {
             boolean more = true;
             for (int i = 0; more && !stopped && (everything || i < TURN_SEGMENTS); i++) {
                 figures.asks(true);
-                long stored = objects.storeSegment(source.id(), archive, awaited);
+                long stored = objects.storeSegment(source.id(), source.settings(), archive, awaited);
                 if (stored > 0) {
                     figures.stored(stored);
                     copied(source.id(), archive);

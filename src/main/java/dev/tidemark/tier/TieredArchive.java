@@ -184,6 +184,15 @@ final class TieredArchive implements ArchiveReader {
         return after.isBefore(localBegin());
     }
 
+    @Override
+    public boolean isFar(Position before, Position from) {
+        Position begin = localBegin();
+        // A page that finds a local event ends with the local files.
+        return !begin.equals(Position.ZERO)
+                && !from.isAfter(begin)
+                && (local.events() == 0 || !before.isAfter(local.earliest()));
+    }
+
     /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again. */
     private ArchivePage read(Function<Position, ArchivePage> from) {
         local.open();

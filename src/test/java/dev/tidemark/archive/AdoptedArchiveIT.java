@@ -185,10 +185,11 @@ class AdoptedArchiveIT {
         }
         for (ArchiveAppender archive : both()) {
             Position third = Position.before(DAY + 3 * DAY_MS);
-            assertEquals(third, archive.prune(new Position(DAY + 2 * DAY_MS, 0), Long.MAX_VALUE, 0));
+            assertEquals(third, archive.prune(new Position(DAY + 2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
             assertEquals(new Position(21, 1), archive.earliest());
-            assertEquals(third, archive.prune(Position.MAX, 0, 3 * DAY_MS), "all of it is needed");
-            assertEquals(Position.MAX, archive.prune(new Position(DAY + 9 * DAY_MS, 0), Long.MAX_VALUE, 0));
+            assertEquals(third, archive.prune(Position.MAX, 0, 3 * DAY_MS, Position.MAX), "all of it is needed");
+            assertEquals(
+                    Position.MAX, archive.prune(new Position(DAY + 9 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
             assertSame(counted(41, 10), readAll(archive).events());
         }
         assertEquals(1, ArchiveFiles.rollFiles(root, RECORD).size());

@@ -684,15 +684,16 @@ public abstract class ArchiveContract {
         for (int day = 1; day < 5; day++) {
             fold(archive, run(day * DAY_MS, day * 10L, 10));
         }
-        assertEquals(at(0, 0), archive.prune(at(0, 0), Long.MAX_VALUE, 0), "it isn't older than itself");
+        assertEquals(at(0, 0), archive.prune(at(0, 0), Long.MAX_VALUE, 0, Position.MAX), "it isn't older than itself");
         assertEquals(List.of(), archive.removed());
-        assertEquals(at(0, 0), archive.prune(Position.MAX, 0, 5 * DAY_MS), "all of it is needed");
-        assertEquals(at(DAY_MS + 9, 0), archive.prune(at(DAY_MS + 9, 0), Long.MAX_VALUE, 0));
+        assertEquals(at(0, 0), archive.prune(Position.MAX, 0, 5 * DAY_MS, Position.MAX), "all of it is needed");
+        assertEquals(at(0, 0), archive.prune(Position.MAX, 0, 0, at(0, 0).previous()), "the tier lacks it");
+        assertEquals(at(DAY_MS + 9, 0), archive.prune(at(DAY_MS + 9, 0), Long.MAX_VALUE, 0, Position.MAX));
         assertPruned(archive, 1);
         assertPruned(reopen(archive), 1);
-        assertEquals(at(2 * DAY_MS + 9, 0), archive.prune(Position.ZERO, archive.bytes() - 1, 0));
+        assertEquals(at(2 * DAY_MS + 9, 0), archive.prune(Position.ZERO, archive.bytes() - 1, 0, Position.MAX));
         assertPruned(archive, 2);
-        assertEquals(Position.MAX, archive.prune(Position.MAX, 0, 0));
+        assertEquals(Position.MAX, archive.prune(Position.MAX, 0, 0, Position.MAX));
         assertPruned(archive, 4);
         ArchiveAppender again = reopen(archive);
         assertPruned(again, 4);

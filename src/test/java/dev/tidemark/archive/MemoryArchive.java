@@ -589,7 +589,7 @@ public final class MemoryArchive implements ArchiveAppender {
 
     /** Removes file after file. A kill may come between any two. */
     @Override
-    public synchronized Position prune(Position olderThan, long bytesMax, long keptMs) {
+    public synchronized Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
         Position end = prove();
         if (hasProducers()) {
             appendProducers(producers());
@@ -606,7 +606,9 @@ public final class MemoryArchive implements ArchiveAppender {
             } while (endsWithLoss(next));
             Position last = newestTime(next);
             boolean wanted = last.isBefore(olderThan) || bytes() > bytesMax;
-            if (!wanted || (keptMs > 0 && last.ms() >= newestTime(published).ms() - keptMs)) {
+            if (!wanted
+                    || last.isAfter(through)
+                    || (keptMs > 0 && last.ms() >= newestTime(published).ms() - keptMs)) {
                 return last;
             }
             live();

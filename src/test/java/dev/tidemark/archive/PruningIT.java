@@ -63,7 +63,7 @@ class PruningIT {
             removed.add(Files.readAllBytes(ArchiveFiles.file(dir, day)));
         }
         StreamArchive archive = files.open(dir);
-        assertEquals(at(4 * DAY_MS + EACH - 1, 0), archive.prune(at(4 * DAY_MS, 0), Long.MAX_VALUE, 0));
+        assertEquals(at(4 * DAY_MS + EACH - 1, 0), archive.prune(at(4 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
         for (int left = 4; left >= 0; left--) {
             archive.close();
             if (left < 4) {
@@ -80,7 +80,7 @@ class PruningIT {
             assertEquals(events.size(), archive.count().of(0).events());
             assertEquals(events.size() - left * EACH, archive.events());
         }
-        assertEquals(at(4 * DAY_MS + EACH - 1, 0), archive.prune(at(4 * DAY_MS, 0), Long.MAX_VALUE, 0));
+        assertEquals(at(4 * DAY_MS + EACH - 1, 0), archive.prune(at(4 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
         assertEquals(2 * EACH, archive.events());
     }
 
@@ -88,7 +88,7 @@ class PruningIT {
     void aFileThatIsLostBehindPrunedOnesIsDamage() throws IOException {
         files.days(dir, DAYS, EACH);
         StreamArchive archive = files.open(dir);
-        assertEquals(at(2 * DAY_MS + EACH - 1, 0), archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0));
+        assertEquals(at(2 * DAY_MS + EACH - 1, 0), archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
         archive.close();
         Files.delete(ArchiveFiles.file(dir, 2));
         List<Finding> damage = damage(ArchiveCheck.of(dir, StreamArchiveIT.RECORD));
@@ -131,7 +131,7 @@ class PruningIT {
             }));
         }
         for (int day = 1; day < 60; day++) {
-            archive.prune(at(day * DAY_MS, 0), Long.MAX_VALUE, 0);
+            archive.prune(at(day * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
             assertEquals(at(day * DAY_MS, 0), archive.earliest());
         }
         done.set(true);

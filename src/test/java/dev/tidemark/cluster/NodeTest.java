@@ -77,6 +77,24 @@ class NodeTest {
         assertWithin(200, cluster.servedAfterMs());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 300, 400, 500, 1_000})
+    void aPreparedNodeHearsAtOnceThatItHasTheShard(int prepareMs) {
+        start(2);
+        SimulatedNode leaving = cluster.nodes.get(0);
+        SimulatedNode next = cluster.nodes.get(1);
+        next.prepareMs = prepareMs;
+        int all = next.starts + leaving.servers.size();
+        leaving.leave();
+        long unstartedMs = 0;
+        for (int ms = 0; ms < 12_000; ms += 10) {
+            cluster.pass(10);
+            unstartedMs = next.starts + leaving.servers.size() < all ? unstartedMs + 10 : 0;
+            assertTrue(unstartedMs <= 80, "nobody starts the shard");
+        }
+        assertEquals(12, next.servers.size());
+    }
+
     @Test
     void aNodeThatWakesUpGetsNoShardWhileItsOldServersStillStop() {
         start(2);

@@ -31,6 +31,9 @@ final class SimulatedNode implements ShardHost {
     /** Longest time of a stop that isn't in order. */
     int stopMs = 50;
 
+    /** Least time of a preparation. */
+    int prepareMs = 1;
+
     int starts;
     /** Time by which Redis's clock is ahead of this node's. */
     long skewMs;
@@ -124,7 +127,7 @@ final class SimulatedNode implements ShardHost {
     @Override
     public Future<Void> prepare(int shard, long epoch) {
         Promise<Void> prepared = Promise.promise();
-        loop.schedule(1 + random.nextInt(random.nextInt(100) < slow ? 5_000 : 100), () -> {
+        loop.schedule(prepareMs + random.nextInt(random.nextInt(100) < slow ? 5_000 : 100), () -> {
             trace.accept(id + (tierAway ? " fails to prepare" : " prepares") + " shard " + shard + " under " + epoch);
             prepared.handle(tierAway ? Future.failedFuture("the tier is away") : Future.succeededFuture());
         });

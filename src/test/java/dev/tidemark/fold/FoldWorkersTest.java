@@ -60,6 +60,7 @@ class FoldWorkersTest {
                 id -> archives.computeIfAbsent(id, unknown -> new MemoryArchive(id.generation())),
                 new Windows(),
                 SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
                 FakeClock.atStart());
         Vertx vertx = Vertx.vertx();
         try {
@@ -99,11 +100,12 @@ class FoldWorkersTest {
                 id -> store.get().archive(id),
                 new Windows(),
                 SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
                 FakeClock.atStart());
         Vertx vertx = Vertx.vertx();
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
-            store.set(new ArchiveStreamStore(archive, new StreamRecords(folder), liveLog, lanes));
+            store.set(new ArchiveStreamStore(archive, new StreamRecords(folder), liveLog, lanes, null));
             await(lanes.deploy(vertx, id -> {}));
             FixedStream stream = new FixedStream(new StreamId(new StreamName("gone"), new Generation(1)), Map.of());
             await(store.get().create(stream.id(), Map.of(), 1, null));
@@ -134,6 +136,7 @@ class FoldWorkersTest {
                 id -> new MemoryArchive(id.generation()),
                 new Windows(),
                 SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
                 FakeClock.atStart());
         Generation adopted = new Generation(Long.MIN_VALUE + 1);
         StreamId old = new StreamId(new StreamName("orders"), adopted);
@@ -146,7 +149,7 @@ class FoldWorkersTest {
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 2);
             await(lanes.deploy(vertx, id -> {}));
-            ArchiveStreamStore store = new ArchiveStreamStore(archive, records, liveLog, lanes);
+            ArchiveStreamStore store = new ArchiveStreamStore(archive, records, liveLog, lanes, null);
             store.found(record);
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
             await(store.rename(old, past.name(), next.generation(), 2));

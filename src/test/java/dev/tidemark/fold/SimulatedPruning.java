@@ -44,7 +44,7 @@ final class SimulatedPruning {
         Position olderThan = byAge ? new Position(world.clock.wallMs() - random.nextInt(1_000), 0) : Position.ZERO;
         long bytesMax = byAge ? Long.MAX_VALUE : random.nextInt(4_000);
         try {
-            Position next = world.archive.prune(olderThan, bytesMax, keptMs);
+            Position next = world.archive.prune(olderThan, bytesMax, keptMs, Position.MAX);
             notes.accept("pruned " + world.archive.removed() + ", next " + next);
         } catch (ArchiveException failed) {
             notes.accept("pruned " + world.archive.removed() + ", then " + failed.getMessage());

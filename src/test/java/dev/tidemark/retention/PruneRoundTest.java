@@ -27,6 +27,7 @@ class PruneRoundTest {
     private Future<Position> answer = Future.succeededFuture(Position.MAX);
     private Position watermark = Position.ZERO;
     private Position copied = Position.ZERO;
+    private Position prunable = Position.MAX;
     private long localMaxAgeMs = Units.NONE;
 
     private final Folds folds = new Folds() {
@@ -34,6 +35,7 @@ class PruneRoundTest {
         public Future<Position> prune(LiveStream stream, Position olderThan, long bytesMax) {
             String age = olderThan.equals(Position.ZERO) ? "any" : clock.wallMs() - olderThan.ms() + " ms";
             prunes.add(age + ", " + (bytesMax == Long.MAX_VALUE ? "any" : bytesMax + " bytes"));
+
             return answer;
         }
 
@@ -55,7 +57,8 @@ class PruneRoundTest {
     private PruneRound round = round();
 
     private PruneRound round() {
-        return new PruneRound(folds, new TierRules(SafeMark.NOT_NEEDED, stream -> copied, localMaxAgeMs), clock);
+        return new PruneRound(
+                folds, new TierRules(SafeMark.NOT_NEEDED, stream -> prunable, stream -> copied, localMaxAgeMs), clock);
     }
 
     /** Rounds every five seconds for a while; gives what was pruned. */
@@ -86,6 +89,15 @@ class PruneRoundTest {
         assertEquals(1, rounds(2 * HOUR_MS, age).size());
         answer = Future.succeededFuture(Position.MAX);
         assertEquals(List.of(10 * HOUR_MS + " ms, any"), rounds(20 * HOUR_MS, age));
+    }
+
+    @Test
+    void filesThatWaitedForTheTierGoWhenItHasThem() {
+        Map<Setting, Long> bytes = Map.of(Setting.ARCHIVE_MAX_BYTES, 1_000L);
+        prunable = Position.ZERO;
+        assertEquals(1, rounds(60_000, bytes).size());
+        prunable = new Position(clock.wallMs(), 0);
+        assertEquals(1, rounds(60_000, bytes).size());
     }
 
     @Test

@@ -62,7 +62,9 @@ final class ClusterHarness implements AutoCloseable {
                 settle(stream, ledger);
             }
             boolean stalled = meter.lateMsMax() > STALLED_MS;
-            return new ClusterRounds.Round(fault, silenceMs, repairMs, acked() - before, ledger, stalled);
+            // The repair after a node was added is an ordered stop, which has the same limit.
+            long judgedMs = fault == ClusterFault.NODE_ADDED ? Math.max(silenceMs, repairMs) : silenceMs;
+            return new ClusterRounds.Round(fault, judgedMs, repairMs, acked() - before, ledger, stalled);
         }
     }
 

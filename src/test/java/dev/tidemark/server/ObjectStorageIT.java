@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.S3Server;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +123,53 @@ class ObjectStorageIT {
                             .get(Api.stream(BUSY) + "/events/" + all.get(BATCH))
                             .status());
             assertTrue(server.api().get("/health/ready").text().contains("the tier is empty"));
+        }
+    }
+
+    @Test
+    void deletionsAndSizeLimitsWaitForATierThatIsAway() throws Exception {
+        Path tier = dir.resolve("tier");
+        Map<String, String> environment = new HashMap<>(Map.of(
+                "TIDEMARK_TIER_URL", "file://" + tier,
+                "TIDEMARK_TIER_MAX_LAG", "1s",
+                "TIDEMARK_TIER_REQUIRED", "true",
+                "TIDEMARK_STREAMS_DEFAULTS_ROLL", "hourly",
+                "TIDEMARK_TEST_CLOCK_OFFSET", "-3h"));
+        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
+            assertEquals(201, server.api().put("gone", "{}").status());
+            Awaitility.await()
+                    .until(() ->
+                            !new DirectoryStore(tier).list("s/gone/", "", 1).isEmpty());
+            Files.move(tier, dir.resolve("away"));
+            Files.createFile(tier);
+            assertEquals(204, server.api().delete("gone").status());
+            assertEquals(
+                    201,
+                    server.api().put(BUSY, "{\"archive_max_bytes\":\"1MiB\"}").status());
+            // Too much for the disk, but not for the tier, which packs it.
+            assertEquals(
+                    201,
+                    server.api()
+                            .append(BUSY, Collections.nCopies(BATCH, "\"" + "x".repeat(10_000) + "\""))
+                            .status());
+            server.kill();
+        }
+
+        environment.remove("TIDEMARK_TEST_CLOCK_OFFSET");
+        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
+            assertEquals(201, server.api().append(BUSY, List.of("1")).status());
+            assertEquals(200, server.api().fold(BUSY).status());
+            assertEquals(200, server.api().fold(BUSY).status());
+            assertEquals(2, files());
+
+            Files.delete(tier);
+            Files.move(dir.resolve("away"), tier);
+            Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().untilAsserted(() -> {
+                assertEquals(1, files());
+                assertEquals(BATCH + 1, ids(server.api()).size());
+                assertEquals(List.of(), new DirectoryStore(tier).list("s/gone/", "", 10));
+                assertFalse(Files.exists(dir.resolve("data/archive/gone")));
+            });
         }
     }
 

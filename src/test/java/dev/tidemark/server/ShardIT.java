@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
@@ -52,6 +57,7 @@ class ShardIT {
     private final List<LocalShards> hosts = new ArrayList<>();
     private final Vertx vertx = Vertx.vertx();
     private RedisProcess redis;
+    private Clock clock = Clock.system();
 
     /** Further settings of the next hosts. */
     private final Map<String, String> settings = new HashMap<>(Map.of("TIDEMARK_REDIS_REPLICAS", "0"));
@@ -100,7 +106,7 @@ class ShardIT {
                             ConfigurationKey.TIER_URL,
                             data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
-            shards = new LocalShards(vertx, configuration, Clock.system());
+            shards = new LocalShards(vertx, configuration, clock);
             hosts.add(shards);
         }
 
@@ -499,6 +505,41 @@ class ShardIT {
         assertEquals(404, next.api.get(Api.stream("gone")).status());
         assertEquals(List.of("2"), next.payloads("again"));
         assertEquals(List.of("1"), next.payloads("new"));
+    }
+
+    @Test
+    void aPreparationThatWasOvertakenLeavesNoFiles() throws IOException {
+        assertEquals(201, owner(1).archive("orders", "1").status());
+        Host next = new Host("next");
+        await(next.shards.prepare(0, 2));
+        await(next.shards.prepare(0, 3));
+        assertEquals(List.of(data.resolve("next/shard-0/3")), Disk.entries(data.resolve("next/shard-0")));
+    }
+
+    @Test
+    void theDirectoryOfAnEarlierServerStaysForADay() throws IOException {
+        FakeClock days = FakeClock.atStart();
+        clock = days;
+        Path left = Files.createDirectories(data.resolve("next/shard-3/7"));
+        Host next = new Host("next");
+        for (int hours = 0; hours <= 24; hours++) {
+            assertTrue(Files.exists(left));
+            next.shards.lookAtDisk();
+            days.advanceMs(3_600_000);
+        }
+        assertFalse(Files.exists(left));
+    }
+
+    @Test
+    void aLateReadOpensNoFileOfALostShard() throws IOException {
+        Host old = owner(1);
+        assertEquals(201, old.archive("orders", "1").status());
+        Assembly parts = old.shards.server(0).parts;
+        StreamArchive archive =
+                parts.store.archive(parts.streams.find(new StreamName("orders")).id());
+        await(old.shards.stop(0, false));
+        assertThrows(ArchiveException.class, () -> archive.read(Position.ZERO, Position.MAX, 1, 1));
+        assertEquals(0, parts.found.archive().openCount());
     }
 
     private Path preparedRecord(String stream) throws IOException {

@@ -203,7 +203,7 @@ class RestoreIT {
         Path root = dir.resolve("archive");
         List<Event> events = files.days(root, 3, 100);
         StreamArchive archive = files.open(root);
-        var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0);
+        var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
         assertTrue(backUp(archive) > 0);
         assertEquals(List.of(), check().damage());
         ArchivePage page = restore("new");

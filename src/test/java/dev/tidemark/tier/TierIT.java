@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.event.Event;
@@ -251,6 +254,92 @@ class TierIT {
         assertEquals(archive.count(), newest.count());
     }
 
+    @ParameterizedTest
+    @ValueSource(doubles = {0, 0.5, 1})
+    void aDamagedNewestSegmentHidesNoOlderEvents(double place) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        Tier tier = tier(store(), "one");
+        List<Event> good = fold(archive, 0, 20);
+        tier.upload.finish();
+        fold(archive, 1_000, 1);
+        tier.upload.finish();
+        Path last = dir.resolve("tier")
+                .resolve(objects().stream()
+                        .filter(name -> name.endsWith(".seg"))
+                        .toList()
+                        .get(1));
+        byte[] bytes = Files.readAllBytes(last);
+        bytes[(int) (place * (bytes.length - 1))] ^= 1;
+        Files.write(last, bytes);
+
+        assertEquals(
+                1,
+                new Restore(store(), one -> assertEquals(1, one.damage().size())).run(dir.resolve("new"), record -> 0));
+        StreamArchive next = files.open(dir.resolve("new"));
+        serve(next);
+        Tier other = tier(store(), "two");
+        beat(other);
+        ArchiveReader tiered = other.over(next, next.id(), 1);
+        assertEquals(good.stream().map(Event::id).toList(), falling(tiered, Position.MAX, Position.ZERO, 7));
+        assertFalse(tiered.isFar(Position.MAX, Position.ZERO));
+        assertTrue(tiered.isFar(next.earliest(), Position.ZERO));
+    }
+
+    @Test
+    void settingsThatMissedTheTierAreStoredAfterTheNextStart() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        fold(archive, 0, 1);
+        tier(store(), "one").upload.finish();
+        StreamRecord changed =
+                new StreamRecord(archive.id(), Map.of(Setting.ARCHIVE_MAX_AGE, 99 * Sample.DAY_MS), 1, false);
+        new StreamRecords(dir.resolve("archive")).update(changed);
+
+        Tier later = tier(store(), "one");
+        beat(later);
+        beat(later);
+        new Restore(store(), one -> {}).run(dir.resolve("new"));
+        assertEquals(changed, StreamRecords.read(Archive.folderOf(dir.resolve("new"), archive.id())));
+    }
+
+    @Test
+    void oldEventsOfASlowStreamExpireAndDoNotComeBackWithTheNextOwner() throws IOException {
+        losing = false;
+        settings = settings.with(Map.of(Setting.ARCHIVE_MAX_AGE, 2 * Sample.DAY_MS));
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        serve(archive);
+        Tier tier = tier(store(), "one");
+        clock.advanceMs(3 * Sample.DAY_MS);
+        // The second segment replaces the first one, which stays for some minutes.
+        for (long atMs : List.of(0L, 1_000L, 2 * Sample.DAY_MS, 3 * Sample.DAY_MS)) {
+            fold(archive, atMs, 2);
+            tier.upload.finish();
+        }
+
+        settings = StreamSettings.DEFAULT;
+        StreamArchive next = newest("new");
+        serve(next);
+        Tier other = tier(store(), "two");
+        beat(other);
+        beat(other);
+        assertEquals(
+                Sample.at(2 * Sample.DAY_MS, 0), other.over(next, next.id(), 1).earliest());
+        assertEquals(2, segments());
+    }
+
+    @Test
+    void oldClaimsAreRemovedAndTheirServersStayFenced() throws IOException {
+        Tier first = tier(store(), "first");
+        beat(first);
+        for (int i = 0; i < 3 * TierOwner.CLAIMS_KEPT; i++) {
+            beat(tier(store(), "next" + i));
+        }
+        assertEquals(TierOwner.CLAIMS_KEPT + 1, objects().size());
+        beat(first);
+        assertTrue(first.figures.warning().contains("another server"));
+    }
+
     @Test
     void whenRetentionOvertakesTheUploadsTheOldSegmentsStayUntilThereIsANewOne() throws IOException {
         losing = false;
@@ -262,7 +351,7 @@ class TierIT {
         tier.upload.finish();
         fold(archive, 1_000, 3);
         fold(archive, Sample.DAY_MS, 3);
-        var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0);
+        var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
         store.duringPut = () -> store.failing = 100;
         List<String> before = objects();
         tier.upload.finish();
@@ -398,7 +487,7 @@ class TierIT {
         beat(other);
         ArchiveReader tiered = other.over(newest, newest.id(), 1);
         assertEquals(Gap.Reason.EXPIRED, tiered.removed().get(0).reason());
-        var unused = archive.prune(tiered.earliest(), Long.MAX_VALUE, 0);
+        var unused = archive.prune(tiered.earliest(), Long.MAX_VALUE, 0, Position.MAX);
         assertSameReads(archive, tiered);
         List<Long> restored = new ArrayList<>();
         new Restore(new DirectoryStore(dir.resolve("tier")), one -> restored.add(one.lost())).run(dir.resolve("whole"));
@@ -423,7 +512,7 @@ class TierIT {
         ArchiveReader tiered = tier.over(archive, archive.id(), 1);
         for (int day = 1; day < 4; day++) {
             assertTrue(tier.readable(archive.id()).isAfter(Sample.at(day * Sample.DAY_MS, 0)));
-            var unused = archive.prune(Sample.at(day * Sample.DAY_MS, 0), Long.MAX_VALUE, 0);
+            var unused = archive.prune(Sample.at(day * Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
             assertEquals(
                     4 - day,
                     ArchiveFiles.rollFiles(dir.resolve("archive"), StreamArchiveIT.RECORD)

@@ -28,20 +28,19 @@ public final class NewestArchived {
     private static final int BYTES = 2 * Long.BYTES;
 
     private final Path file;
-    private final Position atStart;
 
     // Guarded by this object.
     private Position newest;
 
     public NewestArchived(Path root) {
         file = root.resolve(FILE);
-        atStart = read();
-        newest = atStart;
+        newest = read();
     }
 
-    /** The newest event when this process began; {@link Position#ZERO} if none was written. */
-    public Position atStart() {
-        return atStart;
+    /** The newest event by now, also if a restore has written it since this object was made; {@link Position#ZERO} if there is none. */
+    public synchronized Position look() {
+        newest = Position.max(newest, read());
+        return newest;
     }
 
     private Position read() {

@@ -25,13 +25,20 @@ final class PrivateFiles {
         int umask(int mask);
     }
 
+    /** True once the mask was set. Loading the C library makes a new class each time. Guarded by this class. */
+    private static boolean masked;
+
     private PrivateFiles() {}
 
     /**
      * Makes all files that this process creates from now on private to its user, also the archive's mapped files and those of its Redis. If
      * the system has no such call, only the directories keep others out.
      */
-    static void fromNowOn() {
+    static synchronized void fromNowOn() {
+        if (masked) {
+            return;
+        }
+        masked = true;
         try {
             int before = LibraryLoader.create(LibC.class).load("c").umask(OTHERS);
             LOG.debug("the umask was {}", Integer.toOctalString(before));

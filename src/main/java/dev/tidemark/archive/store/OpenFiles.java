@@ -78,7 +78,7 @@ public final class OpenFiles {
     ReaderLease lease() {
         ReaderLease lease;
         synchronized (opening) {
-            throwIfDeleted();
+            throwIfGone();
             OpenQueue current = queue;
             if (current == null) {
                 owner.proveFolder();
@@ -197,9 +197,11 @@ public final class OpenFiles {
         }
     }
 
-    void throwIfDeleted() {
-        if (isDeleted()) {
-            throw new ArchiveException(ArchiveException.Kind.CLOSED, "the archive of " + owner.id() + " is deleted");
+    void throwIfGone() {
+        if (isDeleted() || archive.hasEnded()) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.CLOSED,
+                    "the archive of " + owner.id() + (isDeleted() ? " is deleted" : " is closed"));
         }
     }
 }

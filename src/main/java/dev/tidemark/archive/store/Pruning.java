@@ -80,8 +80,10 @@ public final class Pruning {
      * @param olderThan a file goes if all its events are older than this
      * @param bytesMax files go until no more bytes than this are left
      * @param keptMs a file with events of the last so many milliseconds before W stays in any case; 0 for none
+     * @param through a file with a later event stays in any case
      */
-    static Pruning find(ReaderLease lease, RollRule rule, Position olderThan, long bytesMax, long keptMs) {
+    static Pruning find(
+            ReaderLease lease, RollRule rule, Position olderThan, long bytesMax, long keptMs, Position through) {
         ArchiveTotals end = lease.view().end();
         long endMs = rule.newestTime(end.cycle, end.last).ms();
         Position keepFrom = keptMs == 0 ? Position.MAX : Position.before(endMs - keptMs);
@@ -97,7 +99,9 @@ public final class Pruning {
             if (file > 0) {
                 Position newest = rule.newestTime(lease.cycle(file - 1), before.last);
                 boolean tooLarge = end.earlierBytes + end.end - earlierBytes > bytesMax;
-                if (!(tooLarge || newest.isBefore(olderThan)) || !newest.isBefore(keepFrom)) {
+                if (!(tooLarge || newest.isBefore(olderThan))
+                        || !newest.isBefore(keepFrom)
+                        || before.last.isAfter(through)) {
                     next = newest;
                     break;
                 }

@@ -170,7 +170,7 @@ public final class StreamArchive implements ArchiveAppender {
      * @throws ArchiveException if that isn't so
      */
     public void proveFolder() {
-        files.throwIfDeleted();
+        files.throwIfGone();
         if (!directory.isKnown()) {
             archive.throwIfAbsent(id);
         }
@@ -275,7 +275,7 @@ public final class StreamArchive implements ArchiveAppender {
     public <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read) {
         open();
         if (view.isEmpty()) {
-            files.throwIfDeleted();
+            files.throwIfGone();
             return nothing.get();
         }
         return files.read(lease -> lease.files() == 0 ? nothing.get() : read.apply(lease));
@@ -374,7 +374,7 @@ public final class StreamArchive implements ArchiveAppender {
 
     /** After a failure, everything that wasn't published is in doubt. */
     private void write(Change change) {
-        files.throwIfDeleted();
+        files.throwIfGone();
         try {
             change.run();
         } catch (Throwable t) {
@@ -434,14 +434,15 @@ public final class StreamArchive implements ArchiveAppender {
     }
 
     @Override
-    public Position prune(Position olderThan, long bytesMax, long keptMs) {
+    public Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
         synchronized (writing) {
             Position next = Pruning.nextByName(folder, olderThan, bytesMax);
             if (next != null) {
                 return next;
             }
             Position end = prove();
-            Pruning pruning = files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs));
+            Pruning pruning =
+                    files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
             if (hasProducers() && !view.end().producers.from().isAfter(pruning.through())) {
                 appendProducers(producers());
                 force();
@@ -463,7 +464,7 @@ public final class StreamArchive implements ArchiveAppender {
     @Override
     public ArchiveCheck check() {
         open();
-        files.throwIfDeleted();
+        files.throwIfGone();
         return new ArchiveCheck(folder, archive.excerptBytesMax(), ProvenEnd.of(view), files);
     }
 

@@ -442,9 +442,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         Future<Void> close() {
             Promise<Void> done = Promise.promise();
             context.runOnContext(none -> {
-                if (link.succeeded()) {
-                    link.result().link.close();
-                }
+                link.onSuccess(shared -> shared.link.close());
                 done.complete();
             });
             return done.future();

@@ -20,22 +20,33 @@ import java.util.stream.Collectors;
 /**
  * Audits the streams of the process all the time, one after the other. Each beat takes a few of the changed streams first, and then a few
  * of the others in rotation. Streams that aren't open are left alone, because nobody can append to them. An audit doesn't keep a stream
- * from retiring. Beats belong to one event loop; any thread reads the figures.
+ * from retiring. It reads all unfolded entries from Redis, so a large one is followed by a pause.
+ *
+ * <p>Beats belong to one event loop; any thread reads the figures.
  */
 public final class Audits {
     static final int CHANGED_A_BEAT = 8;
     static final int OTHERS_A_BEAT = 2;
+    /** Entries that audits read from Redis in a second, on average. Reading an entry costs about as much as appending it. */
+    static final int ENTRIES_PER_SECOND = 5_000;
+
+    /** Unused time that may be made up for. Small audits then need no pause between them. */
+    private static final long SAVED_NS = 1_000_000_000;
+
     private static final long SCAN_NS = 1_000_000_000;
 
     private final Supplier<? extends Collection<? extends LiveStream>> streams;
     private final Port port;
     private final Clock clock;
+    private final long entryNs;
 
     private final Map<StreamId, Seen> seen = new HashMap<>();
     private final Deque<LiveStream> changed = new ArrayDeque<>();
     private final Deque<LiveStream> round = new ArrayDeque<>();
     private boolean beating;
     private long scanAtNs;
+    /** Time at which the entries read so far are paid for. */
+    private long paidAtNs;
 
     /** Mismatches by stream, for streams that have any. Written by the beats, read by any thread. */
     private final Map<StreamId, Long> mismatches = new ConcurrentHashMap<>();
@@ -52,11 +63,14 @@ public final class Audits {
     /** The state of a stream at its last audit. */
     private record Seen(long appended, Position watermark) {}
 
-    public Audits(Supplier<? extends Collection<? extends LiveStream>> streams, Port port, Clock clock) {
+    /** @param servers number of servers that share {@link #ENTRIES_PER_SECOND}: the shards of a cluster, or 1 */
+    public Audits(Supplier<? extends Collection<? extends LiveStream>> streams, Port port, int servers, Clock clock) {
         this.streams = streams;
         this.port = port;
         this.clock = clock;
         scanAtNs = clock.monotonicNs();
+        paidAtNs = scanAtNs - SAVED_NS;
+        entryNs = servers * 1_000_000_000L / ENTRIES_PER_SECOND;
     }
 
     /**
@@ -79,7 +93,7 @@ public final class Audits {
 
     /** Audits a few streams, and completes when that is done. Called several times a second. Does nothing while another beat runs. */
     public Future<Void> beat() {
-        if (beating) {
+        if (beating || clock.monotonicNs() < paidAtNs) {
             return Future.succeededFuture();
         }
         beating = true;
@@ -129,9 +143,16 @@ public final class Audits {
             if (audited.succeeded()) {
                 seen.put(stream.id(), now);
                 note(stream.id(), audited.result().mismatches());
+                charge(audited.result());
             }
             return next(from, left - 1);
         });
+    }
+
+    private void charge(StreamAudit audit) {
+        long entries =
+                audit.stripes().stream().mapToLong(StreamAudit.Stripe::live).sum();
+        paidAtNs = Math.max(paidAtNs, clock.monotonicNs() - SAVED_NS) + entries * entryNs;
     }
 
     private void note(StreamId id, long count) {

@@ -221,7 +221,7 @@ public class StreamSource {
     }
 
     Future<ArchivePage> archivedReverse(Position before, Position from, int eventsMax, long bytesMax) {
-        return on(archive.isFar(from), () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax)))
+        return on(archive.isFar(before, from), () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax)))
                 .map(this::besidesStart);
     }
 

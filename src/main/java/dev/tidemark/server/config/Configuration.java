@@ -122,6 +122,11 @@ public record Configuration(
         return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));
     }
 
+    /** Number of servers among which the streams are dealt: the shards of a cluster, or 1. */
+    public int servers() {
+        return start().isShard() ? get(ConfigurationKey.CLUSTER_SHARDS) : 1;
+    }
+
     /**
      * The configuration for a shard's server that only practises. It has no part in the cluster.
      *

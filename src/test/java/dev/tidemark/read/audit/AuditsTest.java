@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which streams are audited when, and what is told of it; the audits themselves are made up. */
 @Tag("T18")
@@ -32,7 +34,7 @@ class AuditsTest {
     private final List<String> audited = new ArrayList<>();
     private final Map<String, Integer> wrong = new HashMap<>();
     private final Port port = new Port();
-    private final Audits audits = new Audits(() -> streams, port, clock);
+    private final Audits audits = new Audits(() -> streams, port, 1, clock);
 
     private final class Port implements Audits.Port {
         boolean away;
@@ -161,6 +163,23 @@ class AuditsTest {
         assertTrue(audits.beat().failed());
         clock.advanceMs(2_000);
         assertEquals(List.of("flights"), second());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 12})
+    void allServersTogetherReadOnlySoManyEntriesASecond(int servers) {
+        Audits paced = new Audits(() -> streams, port, servers, clock);
+        stream("flights", 5);
+        StreamAudit.Stripe twoSeconds = new StreamAudit.Stripe(0, 0, 2L * Audits.ENTRIES_PER_SECOND, 0, 0, 0, 0);
+        port.held = Promise.promise();
+        port.held.complete(new StreamAudit(new Generation(1), 0, List.of(twoSeconds), 0));
+        // A quiet hour gives no right to a busy one.
+        clock.advanceMs(3_600_000);
+        for (int ms = 0; ms < 239_000; ms += 500) {
+            assertTrue(paced.beat().succeeded());
+            clock.advanceMs(500);
+        }
+        assertEquals(120 / servers, audited.size());
     }
 
     @Test

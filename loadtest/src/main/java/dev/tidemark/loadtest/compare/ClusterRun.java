@@ -35,7 +35,7 @@ final class ClusterRun {
             Open loop over %d streams. CPU time is that of all Tidemark processes in their own turns, with their garbage collectors and compilers, and without Redis.
             The single server has the same settings as the nodes: a Redis with a replica that must have each event (`redis.replicas: 1`), and a directory as object storage (`tier.required: true`).
             Three single servers, each with a third of the streams, are the control: they show what three JVMs cost on this machine without any work for a cluster.
-            All get the same warm-up, so their streams are equally long. Figures are medians of the turns.
+            A turn with batches lasts until each stream was uploaded once; the control gets no batches. Figures are medians of the turns.
             Of forwarded requests, %d/s go in turns to a stream's owner and to another node.
             """.formatted(STREAMS, DELAYED_PER_SECOND);
 
@@ -133,10 +133,11 @@ final class ClusterRun {
         Table table = new Table(
                 "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
         warmUp(Load.SINGLE, beside(Target.ANY_NODE));
-        for (Target target : beside(Target.ANY_NODE)) {
-            warmUp(Load.BATCHES, List.of(target));
-        }
-        rows(table, Load.BATCHES, beside(Target.ANY_NODE), Target.ANY_NODE);
+        List<Target> withBatches = List.of(Target.SINGLE, Target.ANY_NODE);
+for (Target target : withBatches) {
+ warmUp(Load.BATCHES, List.of(target));
+}
+rows(table, Load.BATCHES, withBatches, Target.ANY_NODE);
         warmUp(Load.SINGLE, beside(Target.OWNER));
         rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
         rows(table, Load.MANY_SINGLE, beside(Target.OWNER), Target.OWNER);
@@ -146,10 +147,12 @@ final class ClusterRun {
     /** @param judged the target that has a bar */
     private void rows(Table table, Load load, List<Target> targets, Target judged)
             throws IOException, InterruptedException {
-        // A turn with batches must see several uploads.
-        int seconds = options.times().seconds() * (load == Load.BATCHES ? 2 : 1);
+        // Uploads are a third of the work for batches, and come in bursts. So each turn has one of every stream.
+boolean batches = load == Load.BATCHES;
+int seconds = batches ? UPLOAD_EVENTS * STREAMS / (load.requestsPerSecond * load.batch) : options.times().seconds();
+int rounds = batches ? (options.rounds() + 1) / 2 : options.rounds();
         InTurns<Target, Micros> micros =
-                InTurns.measure(options.rounds(), targets, target -> cpuMicros(target, load, seconds));
+                InTurns.measure(rounds, targets, target -> cpuMicros(target, load, seconds));
         for (Target target : targets) {
             InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Micros::all);
             table.row(
