@@ -53,3 +53,24 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} entries of adopted streams went away before {{ $labels.instance }} had read them"
           description: "Producers trim too soon, or the server was away for longer than the margin. `tidemark streams show NAME` tells how much is missing."
+
+  # These figures are there only with tier.url, or in a cluster.
+  - name: tidemark-tier-and-cluster
+    rules:
+      - alert: TidemarkTierDown
+        expr: min by (instance) (tidemark_tier_up) < 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} can't write to object storage"
+          description: "The copy gets old, and Redis may fill up. In a cluster, no node can take over from another one. /health/ready says why."
+
+      - alert: TidemarkShardsAway
+        expr: tidemark_cluster_shards_away > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} finds no node for {{ $value }} shards"
+          description: "Requests for their streams get 503. The logs of the nodes say why the shards don't start."

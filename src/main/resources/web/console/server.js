@@ -58,7 +58,10 @@ export class ServerScreen {
   }
 
   #figures(metrics) {
-    const of = name => metrics.get(name) ?? 0;
+    // A node of a cluster has each figure once for each of its shards. These share their disk, and maybe their Redis.
+    const all = name => [...metrics].filter(([key]) => key.replace(/{shard="\d+"}/, '') === name).map(([, value]) => value);
+    const of = name => all(name).reduce((sum, value) => sum + value, 0);
+    const shared = name => Math.max(0, ...all(name));
     const heap = area =>
       [...metrics].filter(([name]) => name.startsWith(`${area}{area="heap"`)).reduce((sum, [, value]) => sum + Math.max(0, value), 0);
     const version = [...metrics.keys()].find(name => name.startsWith('tidemark_build_info'))?.match(/version="([^"]*)"/)?.[1];
@@ -67,18 +70,19 @@ export class ServerScreen {
     const figures = [
       ['Version', version],
       ['Up for', duration(1000 * of('process_uptime_seconds'))],
+      ...all('tidemark_cluster_shards').map(shards => ['Shards of this node', count(shards)]),
       ['Streams', count(of('tidemark_streams'))],
       ['Subscribers', `${count(of('tidemark_subscribers'))}${behind > 0 ? `, ${count(behind)} behind` : ''}`],
       ['Waiting for subscribers', bytes(of('tidemark_subscribers_waiting_bytes'))],
       ['Memory of the server', `${bytes(heap('jvm_memory_used_bytes'))} of ${bytes(heap('jvm_memory_max_bytes'))}`],
       [
         'Memory of Redis',
-        of('tidemark_redis_memory_max_bytes') > 0
-          ? `${bytes(of('tidemark_redis_memory_bytes'))} of ${bytes(of('tidemark_redis_memory_max_bytes'))}`
-          : bytes(of('tidemark_redis_memory_bytes')),
+        shared('tidemark_redis_memory_max_bytes') > 0
+          ? `${bytes(shared('tidemark_redis_memory_bytes'))} of ${bytes(shared('tidemark_redis_memory_max_bytes'))}`
+          : bytes(shared('tidemark_redis_memory_bytes')),
       ],
       ['Archive', bytes(of('tidemark_archive_bytes'))],
-      ['Free disk', bytes(of('tidemark_disk_free_bytes'))],
+      ['Free disk', bytes(shared('tidemark_disk_free_bytes'))],
       ['Events unaccounted for', mismatches === 0 ? 'none' : count(mismatches)],
     ];
     return html`

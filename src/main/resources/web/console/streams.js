@@ -56,6 +56,7 @@ export class StreamsScreen {
       </div>
       ${this.#creating ? this.#newStream() : nothing}
       ${this.poll.failure ? html`<p class="trouble" role="alert">${this.poll.failure.message}</p>` : nothing}
+      ${this.#page?.missing_shards ? html`<p class="trouble" role="alert">Streams may be missing here: a part of the cluster has no node now.</p>` : nothing}
       ${streams.length > 0 ? this.#table(streams) : this.#none()}
     `;
   }
@@ -107,7 +108,7 @@ export class StreamsScreen {
   }
 
   #none() {
-    if (!this.#page) {
+    if (!this.#page || this.#page.missing_shards) {
       return nothing;
     }
     return this.filter || this.from

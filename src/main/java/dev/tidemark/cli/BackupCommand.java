@@ -75,6 +75,8 @@ final class BackupCommand implements Callable<Integer> {
             for (StreamId stream : streams) {
                 backUp(stream, backup, client);
             }
+            backup.holes().forEach(terminal::note);
+            failures += backup.holes().size();
         } catch (IOException e) {
             throw CommandFailure.refused("the backup in " + directory + " can't be used: " + e.getMessage());
         }

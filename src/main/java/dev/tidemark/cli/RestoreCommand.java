@@ -5,10 +5,13 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
+import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -48,7 +51,11 @@ final class RestoreCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try {
-            OfflineRestore.run(StoreUrl.store(backup), data, this::report);
+            ObjectStore store = StoreUrl.store(backup);
+            OfflineRestore.run(store, data, this::report);
+            List<String> unrecorded = new BackupCheck(store).unrecorded();
+            unrecorded.forEach(terminal::note);
+            damaged += unrecorded.size();
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         } catch (ConfigurationException e) {

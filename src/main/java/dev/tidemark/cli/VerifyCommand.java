@@ -137,6 +137,9 @@ final class VerifyCommand implements Callable<Integer> {
     private void backup(String where) {
         try {
             BackupCheck check = new BackupCheck(StoreUrl.store(where));
+            if (stream == null) {
+                check.unrecorded().forEach(what -> finding(true, "damage", null, null, what));
+            }
             if (check.run(stream, this::checked) == 0 && (stream != null || !check.isOfShard())) {
                 throw CommandFailure.refused("there is no backup of "
                         + (stream == null ? "any stream" : "a stream '" + Problem.quote(stream) + "'") + " in "

@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
@@ -9,7 +10,9 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -22,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class Backup {
     private final ObjectStore store;
     private final Map<String, Known> streams = new TreeMap<>();
+
+    private final List<String> holes = new ArrayList<>();
 
     /** Newest objects of a stream. */
     private static final class Known {
@@ -125,7 +130,8 @@ public final class Backup {
             long bytes = Files.copy(segment, file, StandardCopyOption.REPLACE_EXISTING);
             if (bytes > 0) {
                 Known known = known(StreamObjects.of(stream));
-                Position through = checked(file, bytes);
+                Segment checked = checked(file, bytes);
+                Position through = checked.through();
                 if (!through.isAfter(known.through)) {
                     throw new IOException("the segment ends at " + through + ", and the backup at " + known.through);
                 }
@@ -133,6 +139,7 @@ public final class Backup {
                         StreamObjects.of(stream)
                                 .segment(new StreamObjects.Range(known.through, through, StreamObjects.EPOCH)),
                         file);
+                noteHole(stream, known.through, checked);
                 known.through = through;
             }
             return bytes;
@@ -141,11 +148,24 @@ public final class Backup {
         }
     }
 
-    /** Reads a segment from its first byte to its last; returns the id of its last event. */
-    private static Position checked(Path file, long bytes) throws IOException {
+    /** Reads a segment from its first byte to its last. */
+    private static Segment checked(Path file, long bytes) throws IOException {
         String name = String.valueOf(file.getFileName());
         Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
         segment.each(0, excerpts -> {});
-        return segment.through();
+        return segment;
+    }
+
+    private void noteHole(StreamId stream, Position end, Segment next) throws IOException {
+        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        if (start != null && !end.equals(Position.ZERO) && start.after().isAfter(end)) {
+            holes.add(stream.name() + " isn't complete: the server no longer has the events between "
+                    + Restore.shown(stream, end) + " and " + Restore.shown(stream, start.after()));
+        }
+    }
+
+    /** The places where an added segment doesn't continue the one before, in words. */
+    public List<String> holes() {
+        return List.copyOf(holes);
     }
 }

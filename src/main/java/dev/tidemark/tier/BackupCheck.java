@@ -11,7 +11,10 @@ import dev.tidemark.tier.Restore.Backed;
 import dev.tidemark.tier.SegmentChain.Part;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +67,22 @@ public final class BackupCheck {
             report.accept(check(stream));
         }
         return streams.size();
+    }
+
+    /** Findings about segments whose stream has no record. Nothing else checks or restores those. */
+    public List<String> unrecorded() throws IOException {
+        Set<String> withSegments = new TreeSet<>();
+        Set<String> recorded = new HashSet<>();
+        for (ObjectStore.Stored object : TierListing.of(store).objects()) {
+            StreamObjects stream = StreamObjects.owning(object.name());
+            if (stream != null) {
+                (StreamObjects.isRecord(object.name()) ? recorded : withSegments).add(stream.folder());
+            }
+        }
+        withSegments.removeAll(recorded);
+        return withSegments.stream()
+                .map(folder -> folder + " is left out, because its record in stream/ is missing")
+                .toList();
     }
 
     /** True if the store belongs to a shard of a cluster, which needn't have any stream. */

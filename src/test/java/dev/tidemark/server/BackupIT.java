@@ -4,15 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.tidemark.livelog.RedisProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -106,6 +110,49 @@ class BackupIT {
     static void stop() {
         second.close();
         REDIS.close();
+    }
+
+    @Test
+    void anExportTellsOfEventsThatAreStillInTheWindow() {
+        assertEquals(
+                201,
+                second.api().put("window", "{\"acceptance_window\":\"5m\"}").status());
+        assertEquals(201, second.api().append("window", List.of("1")).status());
+        assertTrue(Command.against(second.api().url(), "export", "window")
+                .succeeded()
+                .err()
+                .contains("acceptance window"));
+        assertEquals(204, second.api().delete("window").status());
+        assertEquals(
+                "", Command.against(SERVER.url(), "export", "empty").succeeded().err());
+        assertEquals(
+                "", Command.against(SERVER.url(), "export", "once").succeeded().err());
+    }
+
+    @Test
+    void anExportGoesOnAfterARefusalAndACutPage() throws IOException {
+        Deque<String> answers = new ConcurrentLinkedDeque<>(List.of(
+                "{}",
+                "{\"events\":[{\"n\":0,\"data\":1}],\"next\":\"c\"}",
+                "away",
+                "{\"events\":[{\"n\":0,\"data\":2}",
+                "{\"events\":[{\"n\":0,\"data\":2}]}"));
+        HttpServer node = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        node.createContext("/", exchange -> {
+            String answer = answers.remove();
+            exchange.sendResponseHeaders(answer.equals("away") ? 503 : 200, 0);
+            exchange.getResponseBody().write(answer.getBytes(StandardCharsets.UTF_8));
+            exchange.close();
+        });
+        node.start();
+        try {
+            Command export =
+                    Command.against("http://127.0.0.1:" + node.getAddress().getPort(), "export", "any");
+            assertEquals(
+                    List.of("{\"data\":1}", "{\"data\":2}"), export.succeeded().lines());
+        } finally {
+            node.stop(0);
+        }
     }
 
     private static Api.Answer once(Api api) {

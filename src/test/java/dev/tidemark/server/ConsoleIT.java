@@ -97,6 +97,24 @@ class ConsoleIT {
     }
 
     @Test
+    void theFiguresOfShardsAreAddedUpAndMissingShardsAreTold() {
+        open("");
+        page.awaitText("Streams");
+        Object unused = page.value("""
+                const real = fetch;
+                const figures = [0, 1].map(n => `tidemark_audit_mismatches{shard="${n}"} 21`).join('\\n');
+                window.fetch = async (to, how) =>
+                  String(to).endsWith('metrics') ? new Response(figures)
+                  : String(to).includes('v1/streams?') ? Response.json({ streams: [], complete: false, missing_shards: [3] })
+                  : real(to, how);
+                true""");
+        page.awaitText("Streams may be missing here");
+        unused = page.value("location.hash = 'screen=server'");
+        page.awaits("document.querySelector('.figures div:last-child dd')?.innerText === '42'");
+        page.open("about:blank");
+    }
+
+    @Test
     void everyEventPassesThroughTheListWhateverHoldsOrBreaksIt() throws Exception {
         try (FrontProxy proxy = new FrontProxy(SERVER::url)) {
             append("held", 0, BATCH);

@@ -36,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.awaitility.Awaitility;
@@ -153,6 +154,19 @@ class TwoNodesIT {
         String read = send(200, to(node, "/v1/streams/large/events").header("Accept", "application/x-ndjson"));
         assertTrue(read.length() > lines.length() && read.endsWith("\"complete\":true}\n"));
         send(204, to(node, "/v1/streams/large").DELETE());
+    }
+
+    @Test
+    void aNodeHasTheFiguresThatItsAlertsName() throws Exception {
+        String rules = Files.readString(Path.of("docs", "monitoring", "alerts.yaml"));
+        List<String> names = Pattern.compile("tidemark_(tier|cluster)_\\w+")
+                .matcher(rules)
+                .results()
+                .map(name -> name.group())
+                .toList();
+        String metrics = send(200, to(first, "/metrics"));
+        assertEquals(2, names.size());
+        names.forEach(name -> assertTrue(metrics.contains("# HELP " + name + " "), name));
     }
 
     @Test

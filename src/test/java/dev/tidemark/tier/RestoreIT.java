@@ -47,6 +47,7 @@ class RestoreIT {
     @TempDir
     Path dir;
 
+    private final List<String> holes = new ArrayList<>();
     private final ArchiveFiles files = new ArchiveFiles();
     private final List<Restore.Restored> restored = new ArrayList<>();
 
@@ -72,7 +73,9 @@ class RestoreIT {
         if (cut.length > 0) {
             assertThrows(IOException.class, () -> backup.add(archive.id(), new ByteArrayInputStream(cut)));
         }
-        return backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()));
+        long bytes = backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()));
+        holes.addAll(backup.holes());
+        return bytes;
     }
 
     private BackupCheck.Checked check() throws IOException {
@@ -117,6 +120,21 @@ class RestoreIT {
         assertEquals(600, restored.get(0).events());
         assertEquals(600, check().events());
         assertEquals(List.of(), check().damage());
+    }
+
+    @Test
+    void eventsThatWentBetweenTwoBackupsAndAMissingRecordAreTold() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        for (int day = 0; day < 4; day++) {
+            ArchiveContract.fold(archive, Sample.run(day * Sample.DAY_MS, day * 10 + 1, 10));
+            var unused = archive.prune(Position.MAX, 0, 0, Position.MAX);
+            assertTrue(day == 2 || backUp(archive) > 0);
+            assertEquals(day == 3 ? 1 : 0, holes.size());
+        }
+
+        assertEquals(List.of(), new BackupCheck(store()).unrecorded());
+        store().delete(StreamObjects.of(archive.id()).record(StreamObjects.EPOCH, 0));
+        assertEquals(1, new BackupCheck(store()).unrecorded().size());
     }
 
     @Test

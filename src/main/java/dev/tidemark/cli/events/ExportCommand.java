@@ -35,6 +35,9 @@ public final class ExportCommand implements Runnable {
     /** The most that the server gives at once. Large events end a page earlier. */
     private static final String PAGE_EVENTS = "10000";
 
+    /** Tries for a page whose answer breaks off. */
+    private static final int PAGE_TRIES = 5;
+
     private static final byte[] DATA = ",\"data\":".getBytes(StandardCharsets.US_ASCII);
     private static final List<String> KEPT = List.of("id", "time", "content_type", "text", "base64");
 
@@ -47,6 +50,8 @@ public final class ExportCommand implements Runnable {
     private String stream = "";
 
     private long printed;
+    /** Id of the last event that was printed. */
+    private String last = "";
 
     public ExportCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -55,12 +60,13 @@ public final class ExportCommand implements Runnable {
     @Override
     public void run() {
         String name = Arguments.stream(stream);
-        long unused = server.ask(client -> export(client, name));
+        long unused = server.ask(failed -> printed > 0, client -> export(client, name));
         terminal.clearProgress();
         terminal.flush();
     }
 
     private long export(TidemarkClient client, String name) {
+        String tail = get(client, Map.of(), name, "seam").text("tail", "");
         String after = null;
         do {
             after = page(client, name, after);
@@ -68,6 +74,11 @@ public final class ExportCommand implements Runnable {
                 terminal.progress(() -> printed + " events");
             }
         } while (after != null);
+        // Ids of Redis have a dash. They don't sort as text, and their streams have no window.
+        if (tail.indexOf('-') < 0 && tail.compareTo(last) > 0) {
+            terminal.note("the newest events, up to " + tail
+                    + ", are left out: they are still in the stream's acceptance window");
+        }
         return printed;
     }
 
@@ -77,19 +88,31 @@ public final class ExportCommand implements Runnable {
         if (after != null) {
             query.put("after", after);
         }
-        try (InputStream answer = client.call("GET", query, "streams", name, "events")) {
-            JsonFields page = JsonFields.of(answer.readAllBytes());
-            for (byte[] event : elements(page, "events")) {
-                terminal.print(envelope(event));
-                printed++;
+        JsonFields page = get(client, query, name, "events");
+        List<byte[]> events = elements(page, "events");
+        for (byte[] event : events) {
+            terminal.print(envelope(event));
+            printed++;
+        }
+        if (!events.isEmpty()) {
+            last = JsonFields.of(events.get(events.size() - 1)).text("id", "");
+        }
+        for (byte[] gap : elements(page, "gaps")) {
+            terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
+        }
+        return page.text("next");
+    }
+
+    private JsonFields get(TidemarkClient client, Map<String, String> query, String name, String below) {
+        for (int tries = 1; ; tries++) {
+            try (InputStream answer = client.call("GET", query, "streams", name, below)) {
+                return JsonFields.of(answer.readAllBytes());
+            } catch (IOException | JsonFields.Malformed e) {
+                if (tries == PAGE_TRIES) {
+                    throw CommandFailure.notReachable(
+                            CommandFailure.lost(client.toString(), e) + "; " + printed + " events are exported");
+                }
             }
-            for (byte[] gap : elements(page, "gaps")) {
-                terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
-            }
-            return page.text("next");
-        } catch (IOException | JsonFields.Malformed e) {
-            throw CommandFailure.notReachable(
-                    CommandFailure.lost(client.toString(), e) + "; " + printed + " events are exported");
         }
     }
 

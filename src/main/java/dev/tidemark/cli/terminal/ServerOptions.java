@@ -5,6 +5,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -35,7 +36,12 @@ public final class ServerOptions {
      * @throws CommandFailure if {@code talk} fails
      */
     public <T> T ask(Function<TidemarkClient, T> talk) {
-        TidemarkClient client = builder().retryIf(failed -> false).build();
+        return ask(failed -> false, talk);
+    }
+
+    /** The same for long work, which tries a call again for a minute as long as {@code retryIf} wants that. */
+    public <T> T ask(Predicate<TidemarkException> retryIf, Function<TidemarkClient, T> talk) {
+        TidemarkClient client = builder().retryIf(retryIf).build();
         try {
             return talk.apply(client);
         } catch (TidemarkException e) {
