@@ -30,9 +30,11 @@ public final class Node implements ShardMap {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
     private static final long BEAT_MS = 250;
 
-    /** The same while a shard has no server or nodes have news, so that shards are away for a shorter time. */
+    /** The same while a shard has no server or is about to move, so that shards are away for a shorter time. */
     private static final long BEAT_MS_MOVING = 20;
 
+    /** The same after news. Redis forces each heartbeat to its disk, and the shard that has just moved would wait for that. */
+    private static final long BEAT_MS_NEWS = 100;
     /** Least number of heartbeats within {@code cluster.dead_after}. */
     private static final int BEATS_MIN = 5;
 
@@ -173,7 +175,8 @@ public final class Node implements ShardMap {
         } else if (changed) {
             beat();
         } else {
-            long calmMs = Math.min(BEAT_MS, options.deadAfterMs() / BEATS_MIN);
+            long calmMs =
+                    Math.min(members.calmForMs() < BEAT_MS ? BEAT_MS_NEWS : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
             cancelNext = loop.schedule(isMoving() ? BEAT_MS_MOVING : calmMs, this::beat);
         }
     }
@@ -181,7 +184,7 @@ public final class Node implements ShardMap {
     /** True if news are to be expected. A shard that is prepared here may be given at any moment, and has no server until we hear of that. */
     private boolean isMoving() {
         return picture.urls.contains("")
-                || members.calmForMs() < BEAT_MS
+                || (offer != null && members.calmForMs() < BEAT_MS)
                 || !hosted.prepared().isEmpty();
     }
 
@@ -264,8 +267,8 @@ public final class Node implements ShardMap {
             if (!standsBack()) {
                 takeOwnerless();
             }
-            hosted.prepare(standsBack() ? Map.of() : offered());
         }
+        hosted.prepare(leaving || standsBack() ? Map.of() : offered());
         giveOneAway();
         publish();
     }

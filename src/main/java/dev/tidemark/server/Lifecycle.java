@@ -10,6 +10,7 @@ import dev.tidemark.http.Backend;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -55,6 +56,7 @@ final class Lifecycle implements Service {
     private @Nullable ShardData shardData;
     private volatile @Nullable DataDirectory locked;
     private volatile @Nullable Archive archives;
+    private volatile @Nullable RedisLiveLog connected;
 
     private volatile @Nullable Backend backend;
     /** The parts of the running server; null before that. */
@@ -96,9 +98,14 @@ final class Lifecycle implements Service {
         return steps.stop();
     }
 
-    /** Copies from the tier what the start of a shard will need. Neither start nor stop may begin before this has ended. */
+    /** Does all of a shard's start that others don't see. Neither start nor stop may begin before this has ended. */
     Future<Void> prepareShard() {
-        return lockData().compose(data -> shardData().prepare(data, () -> archive(data)));
+        return lockData()
+                .compose(data -> shardData().prepare(data, () -> archive(data)).compose(copied -> {
+                    RedisLiveLog liveLog = LiveLogParts.external(vertx, configuration, data, clock);
+                    connected = liveLog;
+                    return liveLog.connectAhead().mapEmpty();
+                }));
     }
 
     private synchronized ShardData shardData() {
@@ -227,7 +234,9 @@ final class Lifecycle implements Service {
 
     /** Takes the shard over in Redis first. Only then what it has can't change any more. */
     private Future<Assembly.Found> openShard(DataDirectory data) {
-        return LiveLogParts.open(vertx, configuration, data, clock).compose(live -> {
+        RedisLiveLog liveLog = Objects.requireNonNullElseGet(
+                connected, () -> LiveLogParts.external(vertx, configuration, data, clock));
+        return LiveLogParts.open(vertx, configuration, liveLog).compose(live -> {
             steps.undoBy(live::close);
             return live.liveLog()
                     .confirmClaim()

@@ -44,10 +44,7 @@ public record LiveLogParts(
     static Future<LiveLogParts> open(Vertx vertx, Configuration configuration, DataDirectory data, Clock clock) {
         String url = configuration.get(ConfigurationKey.REDIS_URL);
         if (!url.equals("none")) {
-            RedisLiveLog liveLog = liveLog(vertx, configuration, data, clock, RedisAddress.parse(url));
-            return open(vertx, liveLog, configuration, ATTEMPTS)
-                    .onSuccess(facts -> LOG.info("Redis {} is at {}", facts.version(), RedisAddress.parse(url)))
-                    .map(facts -> new LiveLogParts(liveLog, RedisAddress.parse(url), null, facts));
+            return open(vertx, configuration, external(vertx, configuration, data, clock));
         }
         ChildRedis.Settings settings = new ChildRedis.Settings(
                 data.path(),
@@ -71,6 +68,20 @@ public record LiveLogParts(
                                     liveLog, child.address(), child, child.shipped() ? facts.with(old(facts)) : facts))
                             .recover(failure -> child.stop().transform(ended -> Future.failedFuture(failure)));
                 });
+    }
+
+    /** The live log at {@code redis.url}, not open yet. */
+    static RedisLiveLog external(Vertx vertx, Configuration configuration, DataDirectory data, Clock clock) {
+        return liveLog(
+                vertx, configuration, data, clock, RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL)));
+    }
+
+    /** Opens a live log from {@link #external}. */
+    static Future<LiveLogParts> open(Vertx vertx, Configuration configuration, RedisLiveLog liveLog) {
+        RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
+        return open(vertx, liveLog, configuration, ATTEMPTS)
+                .onSuccess(facts -> LOG.info("Redis {} is at {}", facts.version(), address))
+                .map(facts -> new LiveLogParts(liveLog, address, null, facts));
     }
 
     private static RedisLiveLog liveLog(

@@ -83,6 +83,8 @@ final class LocalShards implements ShardHost {
         private Future<Void> prepared = Future.succeededFuture();
 
         private boolean started;
+        /** Number of preparations that were asked for. Only the timer of the last one counts. */
+        private int preparations;
 
         /** True if the last flush reached the tier. */
         private volatile boolean flushed;
@@ -144,12 +146,14 @@ final class LocalShards implements ShardHost {
     public Future<Void> prepare(int number, long epoch) {
         Shard shard = of(number, epoch);
         shard.prepared = shard.prepared.transform(ended -> shard.server.prepareShard());
-        return shard.prepared.andThen(ended -> vertx.setTimer(PREPARED_MS, timer -> expire(number, epoch)));
+        int preparation = ++shard.preparations;
+        return shard.prepared.andThen(
+                ended -> vertx.setTimer(PREPARED_MS, timer -> expire(number, epoch, preparation)));
     }
 
-    private void expire(int number, long epoch) {
+    private void expire(int number, long epoch, int preparation) {
         Shard shard = shards.get(number);
-        if (shard != null && shard.epoch == epoch && !shard.started && shard.prepared.isComplete()) {
+        if (shard != null && shard.epoch == epoch && !shard.started && shard.preparations == preparation) {
             discard(number, shard);
         }
     }
@@ -282,8 +286,13 @@ final class LocalShards implements ShardHost {
                 .onFailure(failure -> LOG.warn("old data beside {} can't be removed: {}", data, failure.getMessage()));
     }
 
-    /** Completes once everything that was stopped has ended. */
+    /** Throws preparations away, and completes once everything that was stopped has ended. */
     Future<?> close() {
+        shards.forEach((number, shard) -> {
+            if (!shard.started && shard.prepared.isComplete()) {
+                discard(number, shard);
+            }
+        });
         return Future.join(List.copyOf(stops.values()));
     }
 }

@@ -52,6 +52,9 @@ public final class TierParts {
 
     private static final long AWAITED_RETRY_MS = 500;
 
+    /** Time for which retention waits for a tier that is away and not required. */
+    private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
+
     /** Deleted streams that are removed before uploads have their turn again. */
     private static final int BEAT_PURGES_MAX = 100;
 
@@ -68,6 +71,9 @@ public final class TierParts {
     /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
 
+    /** Time of the last beat that reached the tier, or of the start. */
+    private volatile long reachedNs;
+
     private TierParts(Vertx vertx, Tier tier, boolean required, boolean ofShard, Clock clock, Assembly parts) {
         this.vertx = vertx;
         this.tier = tier;
@@ -75,6 +81,7 @@ public final class TierParts {
         this.ofShard = ofShard;
         this.clock = clock;
         this.parts = parts;
+        reachedNs = clock.monotonicNs();
         // Pools of the same name are one, and the shards of a node must not wait for each other.
         uploads = Workers.of(
                 pool(vertx, "tidemark-tier-" + parts.found.data().id().substring(0, 8), 1));
@@ -217,9 +224,18 @@ public final class TierParts {
         return required ? tier::safe : SafeMark.NOT_NEEDED;
     }
 
-    /** The mark up to which retention may remove files. If a tier that isn't required is away, the limits of the disk come first. */
+    /**
+     * The mark up to which retention may remove files. Going beyond it costs the copy its older events, so that happens only if the tier isn't
+     * required, and has been away for long or the disk is full.
+     */
     SafeMark prunable() {
-        return stream -> required || figures().isReached() ? tier.safe(stream) : Position.MAX;
+        return stream -> required || !isGivenUp() ? tier.safe(stream) : Position.MAX;
+    }
+
+    private boolean isGivenUp() {
+        return !figures().isReached()
+                && (clock.monotonicNs() - reachedNs > AWAY_NS
+                        || !parts.disk.failure().isEmpty());
     }
 
     /** The mark up to which archive files may leave the local disk. */
@@ -270,8 +286,11 @@ public final class TierParts {
         return uploads.call(() -> {
             boolean unreplicated = parts.found.live().liveLog().replicas.areMissing();
             tier.upload.beat(required && (parts.pressure.isOn() || unreplicated));
-            if (required && figures().isReached()) {
-                uploadUrgent();
+            if (figures().isReached()) {
+                reachedNs = clock.monotonicNs();
+                if (required) {
+                    uploadUrgent();
+                }
             }
             return this;
         });

@@ -232,7 +232,8 @@ public final class Restore {
         archives.delete(stream.record().id());
         Position earlier =
                 Position.min(segments.skipped(), segments.first().range().after());
-        return rebuild(archives, stream, new Position(earlier.ms(), 0), foldMs);
+        long neededMs = stream.segments().through().ms() - stream.needed().ms();
+        return rebuild(archives, stream, new Position(Math.max(0, earlier.ms() - neededMs), 0), foldMs);
     }
 
     private Restored write(ArchiveRebuild archive, Backed stream) throws IOException {

@@ -118,9 +118,13 @@ final class Segment {
         }
     }
 
+    void checkHead() throws IOException {
+        SegmentCodec.checkHead(store.get(name, 0, SegmentCodec.HEAD_BYTES));
+    }
+
     /** Reads the segment from a block on. */
     void each(int from, Taker taker) throws IOException {
-        SegmentCodec.checkHead(store.get(name, 0, SegmentCodec.HEAD_BYTES));
+        checkHead();
         List<Block> blocks = foot.blocks();
         long at = from == 0 ? SegmentCodec.HEAD_BYTES : at(from);
         for (int i = from; i < blocks.size(); i++) {

@@ -118,6 +118,10 @@ record SegmentChain(List<Part> parts, Position skipped) {
                 Position.max(skipped, pruned));
     }
 
+    SegmentChain withoutLast() {
+        return new SegmentChain(parts.subList(0, parts.size() - 1), skipped);
+    }
+
     /** The chain without its first parts. */
     SegmentChain from(int part) {
         return part == 0

@@ -157,6 +157,22 @@ final class TierObjects {
         return index.safe(stream, Position.max(begin, unbroken.through()));
     }
 
+    /**
+     * Forgets the newest segments if the archive lacks their events because they can't be read. Redis may still have these events, which must
+     * be uploaded again before they are trimmed.
+     */
+    void forgetDamagedEnd(StreamId stream, ArchiveReader archive) throws IOException {
+        SegmentChain segments = index.of(stream).segments();
+        if (!segments.isEmpty() && !segments.last().range().after().isBefore(archive.readableThrough())) {
+            try {
+                Segment.open(store, segments.last().object()).checkHead();
+            } catch (SegmentCodec.Damaged e) {
+                index.put(StreamObjects.of(stream), new Copied(segments.withoutLast(), null));
+                forgetDamagedEnd(stream, archive);
+            }
+        }
+    }
+
     // ---- records
 
     boolean hasRecord(StreamId stream) {
@@ -243,7 +259,8 @@ final class TierObjects {
             return storeFrom(objects, archive, segments, Position.ZERO);
         }
         if (!segments.isEmpty()
-                && expireTogether(segments.through(), archive.readableThrough(), settings)
+                && (stream.generation().isAdopted()
+                        || expireTogether(segments.through(), archive.readableThrough(), settings))
                 && isWrittenAgain(segments.last(), archive, awaited)) {
             long stored = storeFrom(
                     objects, archive, segments, segments.last().range().after());

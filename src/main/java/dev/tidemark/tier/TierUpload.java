@@ -42,6 +42,9 @@ public final class TierUpload {
     /** Records that are compared in one beat. */
     private static final int BEAT_RECORDS = 16;
 
+    /** Time after {@link #finish} without uploads for age. The next owner of a shard would have to copy those streams again. */
+    private static final long FINISHED_NS = 3_000_000_000L;
+
     private static final long RETRY_NS_MIN = 1_000_000_000L;
     private static final long RETRY_NS_MAX = 30_000_000_000L;
     private static final long OWNER_LOOK_NS = 60_000_000_000L;
@@ -68,6 +71,7 @@ public final class TierUpload {
     private double uploadsLeft;
     private long countedNs;
     private long ownerSeenNs;
+    private long restsUntilNs;
     private long retryAtNs;
     private long retryNs = RETRY_NS_MIN;
 
@@ -115,6 +119,7 @@ public final class TierUpload {
         uploadsLeft = uploadsPerMinute;
         countedNs = clock.monotonicNs();
         retryAtNs = countedNs;
+        restsUntilNs = countedNs;
     }
 
     /**
@@ -131,6 +136,7 @@ public final class TierUpload {
     /** Uploads everything that the tier lacks, before the server stops. */
     public void finish() {
         run(true);
+        restsUntilNs = clock.monotonicNs() + FINISHED_NS;
     }
 
     /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
@@ -241,6 +247,7 @@ public final class TierUpload {
             ArchiveReader archive = source.archive().get();
             if (!stream.known) {
                 archive.open();
+                objects.forgetDamagedEnd(source.id(), archive);
                 stream.known = true;
                 stream.bytesThen = objects.through(source.id()).equals(Position.ZERO) ? 0 : archive.bytes();
             }
@@ -311,7 +318,7 @@ public final class TierUpload {
         for (Progress stream : waiting) {
             if (everything || stream.goesOn || isLarge(stream)) {
                 due.add(stream);
-            } else if (now - stream.behindSinceNs >= maxLagNs && uploadsLeft >= 1) {
+            } else if (now - stream.behindSinceNs >= maxLagNs && uploadsLeft >= 1 && now - restsUntilNs >= 0) {
                 uploadsLeft--;
                 due.add(stream);
             }

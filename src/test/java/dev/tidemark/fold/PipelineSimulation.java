@@ -290,7 +290,7 @@ class PipelineSimulation implements Simulation {
 
     private void prune() {
         if (folding.isComplete() && !fold.copying) {
-            pruning.step(keptMs(world.liveStream()));
+            pruning.step(keptMs(world.liveStream()), tier.of(world.liveStream().id()));
             if (world.archive.isDead()) {
                 kill();
             }

@@ -32,7 +32,7 @@ final class SimulatedPruning {
     }
 
     /** Prunes now and then. Call this only between folds. */
-    void step(long keptMs) {
+    void step(long keptMs, Position through) {
         if (!happens || random.nextInt(6) > 0) {
             return;
         }
@@ -44,7 +44,7 @@ final class SimulatedPruning {
         Position olderThan = byAge ? new Position(world.clock.wallMs() - random.nextInt(1_000), 0) : Position.ZERO;
         long bytesMax = byAge ? Long.MAX_VALUE : random.nextInt(4_000);
         try {
-            Position next = world.archive.prune(olderThan, bytesMax, keptMs, Position.MAX);
+            Position next = world.archive.prune(olderThan, bytesMax, keptMs, through);
             notes.accept("pruned " + world.archive.removed() + ", next " + next);
         } catch (ArchiveException failed) {
             notes.accept("pruned " + world.archive.removed() + ", then " + failed.getMessage());

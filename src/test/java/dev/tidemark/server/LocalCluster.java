@@ -83,6 +83,8 @@ final class LocalCluster implements AutoCloseable {
     void awaitBalance() {
         Awaitility.await("the shards are spread evenly")
                 .atMost(Duration.ofSeconds(90))
+                // Each look asks Redis once for each shard. A load balancer asks less often still.
+                .pollInterval(Duration.ofMillis(400))
                 .pollInSameThread()
                 .until(() -> {
                     IntSummaryStatistics shares =

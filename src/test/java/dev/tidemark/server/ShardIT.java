@@ -508,12 +508,16 @@ class ShardIT {
     }
 
     @Test
-    void aPreparationThatWasOvertakenLeavesNoFiles() throws IOException {
+    void aPreparationThatWasOvertakenLeavesNoFilesAndALostConnectionIsMadeAgain() throws IOException {
         assertEquals(201, owner(1).archive("orders", "1").status());
         Host next = new Host("next");
         await(next.shards.prepare(0, 2));
         await(next.shards.prepare(0, 3));
         assertEquals(List.of(data.resolve("next/shard-0/3")), Disk.entries(data.resolve("next/shard-0")));
+
+        var unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        next.start(3);
+        assertEquals(List.of("1"), next.payloads("orders"));
     }
 
     @Test

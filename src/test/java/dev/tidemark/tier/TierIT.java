@@ -282,6 +282,9 @@ class TierIT {
         beat(other);
         ArchiveReader tiered = other.over(next, next.id(), 1);
         assertEquals(good.stream().map(Event::id).toList(), falling(tiered, Position.MAX, Position.ZERO, 7));
+        if (next.count().lost() == 0) {
+            assertEquals(next.watermark(), other.safe(next.id()), "Redis must keep what it has of that segment");
+        }
         assertFalse(tiered.isFar(Position.MAX, Position.ZERO));
         assertTrue(tiered.isFar(next.earliest(), Position.ZERO));
     }

@@ -160,8 +160,15 @@ public final class RedisLink {
         ((VertxInternal) vertx)
                 .createEventLoopContext()
                 .runOnContext(none -> connect(vertx, settings, settings.readMs(), clock, () -> {})
-                        .compose(link -> command.apply(link).onComplete(done -> link.close()))
+                        .compose(link -> link.once(command))
                         .onComplete(promise));
+        return promise.future();
+    }
+
+    /** Calls {@code command} with this connection, and closes it then. Any thread; the answer comes on the caller's context. */
+    <T> Future<T> once(Function<RedisLink, Future<T>> command) {
+        Promise<T> promise = context.owner().getOrCreateContext().promise();
+        context.succeededFuture(this).compose(command).andThen(done -> close()).onComplete(promise);
         return promise.future();
     }
 

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,6 +53,9 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     private static final long RETRY_AFTER_MS = 100;
     /** Time after the claim in which the primary isn't looked up again. A start makes several connections, and clients may wait for it. */
     private static final long SAME_PRIMARY_NS = 500_000_000;
+
+    /** Time for which a connection waits for the claim. After that, the primary is looked up again. */
+    private static final long AHEAD_MS = 1_000;
 
     /** Times of all commands, from the call to Redis's answer. */
     public final DurationHistogram commandTimes = new DurationHistogram();
@@ -76,6 +80,9 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     /** The server on which the prefix was claimed. */
     private volatile @Nullable Primary first;
 
+    /** The connection of {@link #connectAhead}, until it is used or closed. */
+    private final AtomicReference<@Nullable RedisLink> ahead = new AtomicReference<>();
+
     private record Primary(RedisSettings settings, long seenNs) {}
 
     /** Makes the live log without connecting yet. */
@@ -93,6 +100,19 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 Stream.generate(Slot::new).limit(RedisSettings.READ_CONNECTIONS).toList();
     }
 
+    /** Connects for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. On an event loop. */
+    public Future<?> connectAhead() {
+        return RedisLink.connect(vertx, settings, settings.readMs(), clock, () -> {})
+                .onSuccess(link -> {
+                    ahead.set(link);
+                    link.context().setTimer(AHEAD_MS, timer -> {
+                        if (ahead.compareAndSet(link, null)) {
+                            link.close();
+                        }
+                    });
+                });
+    }
+
     /**
      * Checks that this Redis is fit for use, and claims the prefix. Must be called once, before anything else.
      *
@@ -100,25 +120,27 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
      * @return facts about Redis; fails with {@link LiveLogException.Kind#REFUSED} if the prefix isn't ours or Redis isn't fit
      */
     public Future<RedisFacts> open(boolean takePrefix) {
-        return RedisLink.once(
-                        vertx,
-                        settings,
-                        clock,
-                        link -> RedisFacts.ask(link).compose(facts -> {
-                            String refusal = facts.refusal(settings);
-                            if (refusal != null) {
-                                return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
-                            }
-                            Future<Void> claimed = takePrefix ? owner.take(link) : owner.check(link);
-                            return claimed.map(ours -> {
-                                first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
-                                return facts;
-                            });
-                        }))
+        RedisLink ready = ahead.getAndSet(null);
+        Function<RedisLink, Future<RedisFacts>> claim = link -> claim(link, takePrefix);
+        return (ready == null ? RedisLink.once(vertx, settings, clock, claim) : ready.once(claim))
                 .onSuccess(claimed -> {
                     heardNs = clock.monotonicNs();
                     beat = vertx.setPeriodic(BEAT_MS, timer -> beat());
                 });
+    }
+
+    private Future<RedisFacts> claim(RedisLink link, boolean takePrefix) {
+        return RedisFacts.ask(link).compose(facts -> {
+            String refusal = facts.refusal(settings);
+            if (refusal != null) {
+                return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
+            }
+            Future<Void> claimed = takePrefix ? owner.take(link) : owner.check(link);
+            return claimed.map(ours -> {
+                first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
+                return facts;
+            });
+        });
     }
 
     /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */

@@ -33,6 +33,9 @@ public final class Audits {
     /** Unused time that may be made up for. Small audits then need no pause between them. */
     private static final long SAVED_NS = 1_000_000_000;
 
+    /** Longest pause, so that health never shows a much older finding. */
+    private static final long PAUSE_NS_MAX = 60_000_000_000L;
+
     private static final long SCAN_NS = 1_000_000_000;
 
     private final Supplier<? extends Collection<? extends LiveStream>> streams;
@@ -152,7 +155,8 @@ public final class Audits {
     private void charge(StreamAudit audit) {
         long entries =
                 audit.stripes().stream().mapToLong(StreamAudit.Stripe::live).sum();
-        paidAtNs = Math.max(paidAtNs, clock.monotonicNs() - SAVED_NS) + entries * entryNs;
+        long nowNs = clock.monotonicNs();
+        paidAtNs = Math.min(nowNs + PAUSE_NS_MAX, Math.max(paidAtNs, nowNs - SAVED_NS) + entries * entryNs);
     }
 
     private void note(StreamId id, long count) {

@@ -134,10 +134,10 @@ final class ClusterRun {
                 "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
         warmUp(Load.SINGLE, beside(Target.ANY_NODE));
         List<Target> withBatches = List.of(Target.SINGLE, Target.ANY_NODE);
-for (Target target : withBatches) {
- warmUp(Load.BATCHES, List.of(target));
-}
-rows(table, Load.BATCHES, withBatches, Target.ANY_NODE);
+        for (Target target : withBatches) {
+            warmUp(Load.BATCHES, List.of(target));
+        }
+        rows(table, Load.BATCHES, withBatches, Target.ANY_NODE);
         warmUp(Load.SINGLE, beside(Target.OWNER));
         rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
         rows(table, Load.MANY_SINGLE, beside(Target.OWNER), Target.OWNER);
@@ -148,11 +148,12 @@ rows(table, Load.BATCHES, withBatches, Target.ANY_NODE);
     private void rows(Table table, Load load, List<Target> targets, Target judged)
             throws IOException, InterruptedException {
         // Uploads are a third of the work for batches, and come in bursts. So each turn has one of every stream.
-boolean batches = load == Load.BATCHES;
-int seconds = batches ? UPLOAD_EVENTS * STREAMS / (load.requestsPerSecond * load.batch) : options.times().seconds();
-int rounds = batches ? (options.rounds() + 1) / 2 : options.rounds();
-        InTurns<Target, Micros> micros =
-                InTurns.measure(rounds, targets, target -> cpuMicros(target, load, seconds));
+        boolean batches = load == Load.BATCHES;
+        int seconds = batches
+                ? UPLOAD_EVENTS * STREAMS / (load.requestsPerSecond * load.batch)
+                : options.times().seconds();
+        int rounds = batches ? (options.rounds() + 1) / 2 : options.rounds();
+        InTurns<Target, Micros> micros = InTurns.measure(rounds, targets, target -> cpuMicros(target, load, seconds));
         for (Target target : targets) {
             InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Micros::all);
             table.row(
