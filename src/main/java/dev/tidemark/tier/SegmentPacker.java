@@ -40,6 +40,11 @@ public final class SegmentPacker {
         return blocks.isEmpty() ? Position.ZERO : blocks.get(blocks.size() - 1).last();
     }
 
+    /** True if the segment takes no further events, however well they pack. */
+    boolean isFull() {
+        return unpacked >= SEGMENT_BYTES;
+    }
+
     /** The next bytes; none at the end. A segment without any bytes means that nothing was archived above the position. */
     public byte[] next() {
         if (ended) {
@@ -50,7 +55,7 @@ public final class SegmentPacker {
             ended = first.count() == 0;
             return ended ? NOTHING : joined(counted(SegmentCodec.head(epoch)), block(first));
         }
-        ArchiveCopy.Part part = unpacked < SEGMENT_BYTES ? copy.next(BLOCK_BYTES) : null;
+        ArchiveCopy.Part part = isFull() ? null : copy.next(BLOCK_BYTES);
         return part != null && part.count() > 0 ? block(part) : end();
     }
 

@@ -63,7 +63,7 @@ final class TierObjects {
     private long epoch;
     /** Name of the newest record of each stream. */
     private final Map<StreamObjects, String> records = new HashMap<>();
-    /** Small segments that can't take more events. */
+    /** Newest segments that can't take more events. Their packed size doesn't tell that. */
     private final Set<String> full = new HashSet<>();
 
     private final Deque<Replaced> replaced = new ArrayDeque<>();
@@ -335,6 +335,9 @@ final class TierObjects {
             // A successor may have listed the tier before the segment was there.
             owner.check();
             publish(objects, segments, new Part(stored, range));
+            if (packer.isFull()) {
+                full.add(stored.name());
+            }
             return stored.bytes();
         } finally {
             Files.deleteIfExists(part);
@@ -345,9 +348,9 @@ final class TierObjects {
         SegmentChain segments = before.with(stored);
         index.put(objects, new Copied(segments, index.of(objects).start()));
         for (Part old : before.parts()) {
+            full.remove(old.object().name());
             if (!segments.parts().contains(old)) {
                 replaced.add(new Replaced(old.object().name(), clock.monotonicNs()));
-                full.remove(old.object().name());
             }
         }
     }

@@ -33,6 +33,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -469,6 +470,26 @@ class TierIT {
         sources.clear();
         beat(tier);
         assertEquals(1, objects().size(), "a deleted stream is gone");
+    }
+
+    @Test
+    void aFullSegmentIsPackedOnceHoweverSmallItBecomes() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        List<Object> packedAfter = new ArrayList<>();
+        ArchiveReader watched = (ArchiveReader) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ArchiveReader.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("copy") && !arguments[0].equals(Position.ZERO)) {
+                        packedAfter.add(arguments[0]);
+                    }
+                    return method.invoke(archive, arguments);
+                });
+        sources.add(new TierUpload.Source(archive.id(), settings, () -> watched));
+        for (int i = 1; i <= 140; i++) {
+            ArchiveContract.fold(archive, List.of(Sample.event(Sample.at(i, 0), i, new byte[512 << 10])));
+        }
+        tier(store(), "one").upload.finish();
+        assertEquals(3, segments());
+        assertEquals(2, packedAfter.size(), "the second and the third segment");
     }
 
     @Test
