@@ -46,6 +46,9 @@ final class Lifecycle implements Service {
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
     private static final long HAND_OVER_MS = 1_000;
 
+    /** Longest time for which a hand-over uploads events that Redis has lost. */
+    private static final long RESCUE_MS = 3_000;
+
     private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
@@ -134,7 +137,10 @@ final class Lifecycle implements Service {
                 .compose(uploaded -> tierAnswers(running));
     }
 
-    /** Leaves Redis to the next owner of a shard, once every append is answered. */
+    /**
+     * Leaves Redis to the next owner of a shard, once every append is answered. Events that Redis has lost are uploaded first. If that isn't
+     * possible, this call fails, and the stripe's fence tells the next owner of the loss.
+     */
     Future<Void> release() {
         Assembly running = parts;
         return running == null
@@ -143,11 +149,23 @@ final class Lifecycle implements Service {
                     if (!stopped) {
                         return vertx.timer(QUIET_LOOK_MS).compose(passed -> release());
                     }
-                    running.fold.end();
-                    Objects.requireNonNull(running.tier).end();
-                    return writeHandOver(running)
-                            .transform(written -> running.found.live().close());
+                    TierParts tier = Objects.requireNonNull(running.tier);
+                    return tier.hasUrgent()
+                            ? flush().timeout(RESCUE_MS, TimeUnit.MILLISECONDS).transform(tried -> leave(running, tier))
+                            : leave(running, tier);
                 });
+    }
+
+    private Future<Void> leave(Assembly running, TierParts tier) {
+        running.fold.end();
+        tier.end();
+        boolean lost = tier.hasUrgent();
+        return writeHandOver(running)
+                .transform(written -> running.found.live().close())
+                .compose(closed -> lost
+                        ? Future.failedFuture("Redis and the tier may lack events that stay in "
+                                + running.found.data().path())
+                        : Future.succeededFuture());
     }
 
     /** Tells the next owner where ids and frontiers stand. Without that, the next owner goes on at H, as after a kill. */
@@ -304,7 +322,7 @@ final class Lifecycle implements Service {
                             }
                         }))
                         .compose(written -> configuration.start().isShard()
-                                ? live.liveLog().reserve(file.text())
+                                ? vertx.executeBlocking(file::text).compose(live.liveLog()::reserve)
                                 : Future.succeededFuture())),
                 clock,
                 before.startMs(),

@@ -258,7 +258,8 @@ final class LocalShards implements ShardHost {
         ended(
                 number,
                 stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
-                        .compose(ended -> handedOver ? remove(shard.data) : Future.succeededFuture()));
+                        .compose(ended ->
+                                handedOver && released.succeeded() ? remove(shard.data) : Future.succeededFuture()));
         return inOrder ? released : stopped;
     }
 

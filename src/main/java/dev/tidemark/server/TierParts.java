@@ -299,11 +299,19 @@ public final class TierParts {
     /** Uploads events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
     private void uploadUrgent() throws IOException {
         for (LiveStream stream : parts.streams.view()) {
-            if (!stream.id().generation().isAdopted()
-                    && stream.foldSoonThrough().isAfter(tier.safe(stream.id()))) {
+            if (isUrgent(stream)) {
                 tier.upload.now(source(stream, parts));
             }
         }
+    }
+
+    private boolean isUrgent(LiveStream stream) {
+        return !stream.id().generation().isAdopted() && stream.foldSoonThrough().isAfter(tier.safe(stream.id()));
+    }
+
+    /** True if there are events that only this server may have. Any thread. */
+    boolean hasUrgent() {
+        return parts.streams.view().stream().anyMatch(this::isUrgent);
     }
 
     /**

@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A shard of a cluster that changes its owner. Fault model: the old owner is alive and doesn't know, as after a pause, and nothing of it reaches
@@ -249,6 +252,36 @@ class ShardIT {
         await(old.shards.stop(0, false));
 
         assertEquals(List.of("1"), owner(2).payloads("orders"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHandOverUploadsWhatRedisHasLostOrHasItAnnounced(boolean tierIsBack) throws IOException {
+        Host old = owner(1);
+        assertEquals(201, old.produce(0, "1").status());
+        await(old.shards.flush(0));
+        Files.move(data.resolve("tier"), data.resolve("away"));
+        String key = redis.ask("KEYS", "*:live").get(0);
+        var unused = redis.ask("COPY", key, "older");
+        assertEquals(201, old.produce(1, "2").status());
+        unused = redis.ask("RENAME", "older", key);
+        unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        Assembly parts = Objects.requireNonNull(old.shards.server(0).parts);
+        Awaitility.await().until(() -> Objects.requireNonNull(parts.tier).hasUrgent());
+
+        if (tierIsBack) {
+            Files.move(data.resolve("away"), data.resolve("tier"));
+            await(old.shards.stop(0, true));
+        } else {
+            assertThrows(CompletionException.class, () -> await(old.shards.stop(0, true)));
+            Files.move(data.resolve("away"), data.resolve("tier"));
+        }
+        List<String> read = owner(2).api.lines(Api.stream("orders") + "/events").stream()
+                .filter(line -> !"end".equals(line.getString("type")))
+                .map(line -> String.valueOf(line.getValue("data", line.getValue("reason"))))
+                .toList();
+        // The next owner sees that Redis has lost something, and can't know that the tier has all of it.
+        assertEquals(tierIsBack ? List.of("1", "2", "lost") : List.of("1", "lost"), read);
     }
 
     @Test

@@ -402,6 +402,10 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
             return closeSlots();
         }
         vertx.cancelTimer(beat);
+        if (owner.isChosen()) {
+            // The next owner watches no beat, and clients may wait for it.
+            return closeSlots();
+        }
         Future<Void> released = use(shared -> owner.release(shared.link));
         return Future.any(released, vertx.timer(RELEASE_MS)).transform(done -> closeSlots());
     }
