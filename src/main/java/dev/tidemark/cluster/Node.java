@@ -261,7 +261,9 @@ public final class Node implements ShardMap {
     private void decide() {
         owners.look();
         stopLost();
-        if (!leaving) {
+        if (leaving) {
+            passOnGiven();
+        } else {
             startGiven();
             renewSpent();
             if (!standsBack()) {
@@ -297,6 +299,16 @@ public final class Node implements ShardMap {
                     && hosted.canStart(shard, owners.of(shard).epoch())) {
 
                 hosted.start(shard, owners.of(shard).epoch());
+            }
+        }
+    }
+
+    /** Passes on the shards that were given to this node before the others knew that it leaves. */
+    private void passOnGiven() {
+        String other = owners.placement().without(id).least();
+        for (int shard = 0; other != null && shard < options.shards(); shard++) {
+            if (isMine(shard) && !hosted.has(shard)) {
+                assign(shard, other);
             }
         }
     }

@@ -96,6 +96,27 @@ class NodeTest {
     }
 
     @Test
+    void aShardThatIsGivenToALeavingNodeIsPassedOnAtOnce() {
+        start(3);
+        SimulatedNode giver = cluster.nodes.get(0);
+        SimulatedNode taker = cluster.nodes.get(1);
+        giver.stops = 0;
+        cluster.nodes.get(2).prepareMs = 2_000;
+        giver.leave();
+        while (giver.stops == 0) {
+            cluster.pass(10);
+        }
+        taker.leave();
+        long awayMs = 0;
+        for (int ms = 0; ms < 25_000; ms += 10) {
+            cluster.pass(10);
+            awayMs = cluster.openServers() < 12 ? awayMs + 10 : 0;
+            assertTrue(awayMs < 1_000, "a shard is away for too long");
+        }
+        assertEquals(12, cluster.openServers());
+    }
+
+    @Test
     void aNodeThatWakesUpGetsNoShardWhileItsOldServersStillStop() {
         start(2);
         SimulatedNode paused = cluster.nodes.get(0);

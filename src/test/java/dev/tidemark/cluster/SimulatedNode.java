@@ -35,6 +35,7 @@ final class SimulatedNode implements ShardHost {
     int prepareMs = 1;
 
     int starts;
+    int stops;
     /** Time by which Redis's clock is ahead of this node's. */
     long skewMs;
 
@@ -188,6 +189,7 @@ final class SimulatedNode implements ShardHost {
 
     @Override
     public Future<Void> stop(int shard, boolean inOrder) {
+        stops++;
         Promise<Void> stopped = Promise.promise();
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
         loop.schedule(1 + random.nextInt(inOrder ? 300 : stopMs), () -> {
