@@ -5,6 +5,9 @@ import dev.tidemark.http.Health;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,24 +46,34 @@ public final class NodeHealth implements Health {
         cluster = new Check("cluster", Status.OK, "", clock.wallMs());
     }
 
-    /** Each check is as bad as that of the worst shard, and names that shard. */
     @Override
     public List<Check> checks() {
-        Map<String, Check> worst = new LinkedHashMap<>();
+        Map<String, List<Check>> ofShards = new LinkedHashMap<>();
         served.forEach((shard, backend) -> {
             for (Check check : backend.health().checks()) {
                 String detail = check.detail().isEmpty() ? "" : "shard " + shard + ": " + check.detail();
-                worst.merge(
-                        check.name(),
-                        new Check(check.name(), check.status(), detail, check.sinceMs()),
-                        (one, other) -> other.status().compareTo(one.status()) > 0 ? other : one);
+                ofShards.computeIfAbsent(check.name(), name -> new ArrayList<>())
+                        .add(new Check(check.name(), check.status(), detail, check.sinceMs()));
             }
         });
+        Map<String, Check> worst = new LinkedHashMap<>();
+        ofShards.forEach((name, checks) -> worst.put(name, worst(checks)));
         for (String name : List.of("redis", "fold", "disk", "keepers")) {
             worst.putIfAbsent(name, new Check(name, Status.OK, "", cluster.sinceMs()));
         }
         worst.put("cluster", cluster());
         return List.copyOf(worst.values());
+    }
+
+    /**
+     * The check of the worst shard. It fails the node only if it fails in all shards. Otherwise the loss of one primary of a Redis Cluster
+     * would take every node out of the load balancer.
+     */
+    static Check worst(List<Check> checks) {
+        Check worst = Collections.max(checks, Comparator.comparing(Check::status));
+        return worst.status() == Status.FAILING && checks.stream().anyMatch(check -> check.status() != Status.FAILING)
+                ? new Check(worst.name(), Status.WARNING, worst.detail(), worst.sinceMs())
+                : worst;
     }
 
     private Check cluster() {
