@@ -15,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Three nodes under load, of which one after the other is killed, paused or stopped, and their Redis too. System property
  * {@code tidemark.rounds}: so many rounds with more kinds of faults, in an order that {@code tidemark.seed} decides, or all with the one
- * that {@code tidemark.fault} names. A round in which the machine stood still is repeated then.
+ * that {@code tidemark.fault} names. A round in which the machine stood still is repeated then, and any other must keep its fault's
+ * limit.
  */
 class ClusterIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 0);
@@ -48,6 +49,7 @@ class ClusterIT {
         }
         assertTrue(rounds.isClean(), rounds::text);
         assertTrue(rounds.silenceMsMax() < SILENCE_MS_MAX, () -> "a stream was silent for too long\n" + rounds.text());
+        assertTrue(ROUNDS == 0 || rounds.slow() == 0, () -> "a silence was above its limit\n" + rounds.text());
         assertTrue(
                 rounds.stalled() <= STALLED_MAX,
                 () -> "the machine stood still in " + rounds.stalled() + " rounds: lower tidemark.rate, which is "

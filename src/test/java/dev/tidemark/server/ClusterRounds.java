@@ -79,6 +79,11 @@ final class ClusterRounds {
         return rounds.stream().filter(Round::stalled).count();
     }
 
+    /** Number of rounds in which a stream was silent for longer than the fault allows. */
+    long slow() {
+        return rounds.stream().filter(Round::isSlow).count();
+    }
+
     /** The longest silence of all rounds that weren't stalled. */
     long silenceMsMax() {
         return silencesMs(rounds).stream().mapToLong(ms -> ms).max().orElse(0);
