@@ -35,7 +35,8 @@ final class ClusterRun {
             Open loop over %d streams. CPU time is that of all Tidemark processes in their own turns, with their garbage collectors and compilers, and without Redis.
             The single server has the same settings as the nodes: a Redis with a replica that must have each event (`redis.replicas: 1`), and a directory as object storage (`tier.required: true`).
             Three single servers, each with a third of the streams, are the control: they show what three JVMs cost on this machine without any work for a cluster.
-            A turn with batches lasts until each stream was uploaded once; the control gets no batches. Figures are medians of the turns.
+            A turn with batches lasts until each stream was uploaded once; the control gets no batches. Batches to the owner show what a cluster would cost if forwarding were free.
+            Figures are medians of the turns.
             Of forwarded requests, %d/s go in turns to a stream's owner and to another node.
             """.formatted(STREAMS, DELAYED_PER_SECOND);
 
@@ -133,11 +134,10 @@ final class ClusterRun {
         Table table = new Table(
                 "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
         warmUp(Load.SINGLE, beside(Target.ANY_NODE));
-        List<Target> withBatches = List.of(Target.SINGLE, Target.ANY_NODE);
-        for (Target target : withBatches) {
+        for (Target target : List.of(Target.SINGLE, Target.ANY_NODE)) {
             warmUp(Load.BATCHES, List.of(target));
         }
-        rows(table, Load.BATCHES, withBatches, Target.ANY_NODE);
+        rows(table, Load.BATCHES, List.of(Target.SINGLE, Target.ANY_NODE, Target.OWNER), Target.ANY_NODE);
         warmUp(Load.SINGLE, beside(Target.OWNER));
         rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
         rows(table, Load.MANY_SINGLE, beside(Target.OWNER), Target.OWNER);
