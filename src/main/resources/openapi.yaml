@@ -900,7 +900,7 @@ components:
           type: [string, 'null']
           pattern: '^[123][0-9A-Za-z]{22,}$'
         complete:
-          description: True if the range ends with this page, and nothing is missing. Otherwise ask for the `next` page, if there is one.
+          description: True if the range ends with this page, and nothing is missing but the `gaps`. Otherwise ask for the `next` page, if there is one.
           type: boolean
         gaps:
           type: array

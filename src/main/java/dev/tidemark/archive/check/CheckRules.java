@@ -384,7 +384,8 @@ public final class CheckRules {
                     Kind.NOTE,
                     file.cycle(),
                     waypoint.key(),
-                    "is the oldest on this disk; pruned, or only in object storage, are " + upTo);
+                    "is the oldest on this disk; the " + upTo
+                            + " before it are in object storage only, or were pruned");
         } else if (expected == RollFiles.NONE) {
             String what = "is the oldest; before it there were " + upTo + " in files that are gone";
             tell(Kind.MISSING, file.cycle(), waypoint.key(), what);
