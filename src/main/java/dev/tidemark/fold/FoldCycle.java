@@ -108,16 +108,24 @@ class FoldCycle {
         return fold.archive.prove();
     }
 
-    /** Learns what the archive accounts for and where the live log begins, at the first use or after a loss of files. */
+    /**
+     * Learns what the archive accounts for and where the live log begins, at the first use or after a loss of files. Only trims
+     * need the live log, so memory is folded also if Redis doesn't answer.
+     */
     private Future<Void> know(StreamFold fold) {
         if (fold.known) {
             return Future.succeededFuture();
         }
         fold.archiveHas(ArchivedStripes.accounted(fold.stream, fold.archive));
-        return trims.lookAtLiveLog(fold, Position.ZERO).map(seen -> {
-            fold.known = true;
-            return null;
-        });
+        fold.known = true;
+        fold.knowsLiveLog = false;
+        return knowLiveLog(fold).otherwiseEmpty();
+    }
+
+    private Future<Void> knowLiveLog(StreamFold fold) {
+        return fold.knowsLiveLog
+                ? Future.succeededFuture()
+                : trims.lookAtLiveLog(fold, Position.ZERO).onSuccess(seen -> fold.knowsLiveLog = true);
     }
 
     private Future<Void> foldAll(StreamFold fold, Position target) {
@@ -324,7 +332,7 @@ class FoldCycle {
     /** Trims the folded events that retention wants gone. */
     Future<Void> trim(StreamFold fold) {
         TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
-        return trims.learn(fold, wanted).compose(learnt -> {
+        return knowLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
             Position below = trimBelow(fold, wanted);
             boolean nothingBelow = fold.firstLive.equals(Position.ZERO) || !fold.firstLive.isBefore(below);
             if (nothingBelow || !below.isAfter(fold.trimmedBelow)) {

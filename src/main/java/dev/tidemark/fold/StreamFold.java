@@ -26,8 +26,10 @@ final class StreamFold {
     TrimIndex spans = new TrimIndex();
     ProducerCheckpoints producers;
 
-    /** True if archive and live log have been looked at since the start, or since the archive lost files. */
+    /** True if the archive has been looked at since the start, or since it lost files. */
     boolean known;
+    /** True once the live log was looked at, too. */
+    boolean knowsLiveLog;
     /** End of the archive at the last look, or after the last slice. */
     Position archivedThrough = Position.ZERO;
     /** W before files of the archive were lost, while what they held is searched for; else {@link Position#ZERO}. */

@@ -203,6 +203,12 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
                 .mapEmpty();
     }
 
+    /** Makes the order of a stream's events final now, so that all of them can be folded. Any thread. */
+    public void endWindow(LiveStream stream) {
+        KeeperStream kept = (KeeperStream) stream;
+        kept.finalEarly(kept.newest());
+    }
+
     /** Closes the stripes of a deleted stream; appends under way fail. */
     Future<Void> close(KeeperStream stream) {
         return callAll(stream, (keeper, stripe) -> keeper.close(stream, stripe)).mapEmpty();

@@ -166,9 +166,10 @@ class FoldCycleTest {
         succeeded(world.keeper.append(10));
         world.keeper.seal();
         world.keeper.liveLog.refuse(Kind.NOT_NOW, command);
-        var run = world.run();
-        assertEquals(command == Command.RANGE, run.failed());
-        assertEquals(command == Command.TRIM, !world.fold().trimTrouble.isEmpty());
+        succeeded(world.run());
+        assertEquals(numbers(1, 10), world.archived(), "memory is folded without Redis");
+        assertEquals(command != Command.COPY_SEAM, !world.fold().trimTrouble.isEmpty());
+        assertEquals(numbers(command == Command.COPY_SEAM ? 8 : 1, 10), world.keeper.live());
         assertEquals(numbers(1, 10), world.stored());
         world.keeper.liveLog.accept();
         succeeded(world.run());

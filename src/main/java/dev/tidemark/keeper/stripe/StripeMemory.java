@@ -265,12 +265,15 @@ public final class StripeMemory {
         context.heldBytes = bytes;
     }
 
-    /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
+    /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. They don't wait for their window to end. */
     void foldSoon() {
         if (hasUnfolded() && stream.foldSoonThrough().compareTo(watermark) <= 0) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
         stream.foldSoon();
+        if (window != null) {
+            stream.finalEarly(stream.newest());
+        }
     }
 
     // ---- sealing, time ----
