@@ -30,17 +30,25 @@ import org.jspecify.annotations.Nullable;
  * @param createdMs Unix milliseconds
  * @param deleted true for a tombstone: the rest of the stream is still to be removed
  * @param adoption where an adopted stream comes from; null for a managed one, and for the past of an adopted one
+ * @param revision number of changes since the creation, which tells the newer one of two copies; left out of the texts if 0
  */
 public record StreamRecord(
         StreamId id,
         Map<Setting, Long> settings,
         long createdMs,
         boolean deleted,
-        @Nullable Adoption adoption) {
+        @Nullable Adoption adoption,
+        long revision) {
     private static final int FORMAT = 1;
 
     public StreamRecord {
         settings = Map.copyOf(settings);
+    }
+
+    /** A record that was never changed. */
+    public StreamRecord(
+            StreamId id, Map<Setting, Long> settings, long createdMs, boolean deleted, @Nullable Adoption adoption) {
+        this(id, settings, createdMs, deleted, adoption, 0);
     }
 
     /** The record of a managed stream. */
@@ -76,7 +84,11 @@ public record StreamRecord(
         if (adoption != null) {
             json.put("adopt", format(adoption));
         }
-        return json.encodePrettily() + "\n";
+        return withRevision(json).encodePrettily() + "\n";
+    }
+
+    private JsonObject withRevision(JsonObject json) {
+        return revision == 0 ? json : json.put("revision", revision);
     }
 
     private JsonObject written() {
@@ -150,7 +162,8 @@ public record StreamRecord(
                 settings,
                 json.getLong("created", 0L),
                 json.getBoolean("deleted", false),
-                adoption(json.getJsonObject("adopt")));
+                adoption(json.getJsonObject("adopt")),
+                json.getLong("revision", 0L));
     }
 
     /**
@@ -158,11 +171,11 @@ public record StreamRecord(
      * <code>{"generation":"04Kq…","created":1764440000123,"stripes":1,"settings":{}}</code>
      */
     public String describe() {
-        return new JsonObject()
-                .put("generation", id.generation().toString())
-                .put("created", createdMs)
-                .put("stripes", fixed().stripes())
-                .put("settings", written())
+        return withRevision(new JsonObject()
+                        .put("generation", id.generation().toString())
+                        .put("created", createdMs)
+                        .put("stripes", fixed().stripes())
+                        .put("settings", written()))
                 .encode();
     }
 

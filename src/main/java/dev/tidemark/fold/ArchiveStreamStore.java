@@ -165,10 +165,18 @@ public final class ArchiveStreamStore implements StreamStore {
         return record.settings().getOrDefault(Setting.STRIPES, 1L).intValue();
     }
 
+    /** The record that {@link #update} would write now. */
+    public StreamRecord revised(
+            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
+        StreamRecord before = known.get(stream);
+        return new StreamRecord(
+                stream, settings, createdMs, false, adoption, before == null ? 1 : before.revision() + 1);
+    }
+
     @Override
     public Future<Void> update(
             StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        StreamRecord record = new StreamRecord(stream, settings, createdMs, false, adoption);
+        StreamRecord record = revised(stream, settings, createdMs, adoption);
         return written(record, () -> {
                     archive.prove(record);
                     records.update(record);

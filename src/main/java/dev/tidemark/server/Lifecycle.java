@@ -46,7 +46,7 @@ final class Lifecycle implements Service {
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
     private static final long HAND_OVER_MS = 1_000;
 
-    /** Longest time for which a hand-over uploads events that Redis has lost. */
+    /** Longest time for which a leaving shard uploads events that Redis has lost. */
     private static final long RESCUE_MS = 3_000;
 
     private final Vertx vertx;
@@ -143,29 +143,41 @@ final class Lifecycle implements Service {
      */
     Future<Void> release() {
         Assembly running = parts;
-        return running == null
-                ? Future.succeededFuture()
-                : running.keepers.stopIfQuiet().compose(stopped -> {
-                    if (!stopped) {
-                        return vertx.timer(QUIET_LOOK_MS).compose(passed -> release());
-                    }
-                    TierParts tier = Objects.requireNonNull(running.tier);
-                    return tier.hasUrgent()
-                            ? flush().timeout(RESCUE_MS, TimeUnit.MILLISECONDS).transform(tried -> leave(running, tier))
-                            : leave(running, tier);
-                });
+        if (running == null) {
+            return Future.succeededFuture();
+        }
+        TierParts tier = Objects.requireNonNull(running.tier);
+        return (tier.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> leave(running, tier));
     }
 
     private Future<Void> leave(Assembly running, TierParts tier) {
-        running.fold.end();
-        tier.end();
-        boolean lost = tier.hasUrgent();
-        return writeHandOver(running)
-                .transform(written -> running.found.live().close())
-                .compose(closed -> lost
-                        ? Future.failedFuture("Redis and the tier may lack events that stay in "
-                                + running.found.data().path())
-                        : Future.succeededFuture());
+        return running.keepers.stopIfQuiet().compose(stopped -> {
+            if (!stopped) {
+                return vertx.timer(QUIET_LOOK_MS).compose(passed -> leave(running, tier));
+            }
+            running.fold.end();
+            tier.end();
+            return writeHandOver(running)
+                    .transform(written -> running.found.live().close())
+                    .compose(closed -> tier.hasUrgent()
+                            ? Future.failedFuture("Redis and the tier may lack events that stay in "
+                                    + running.found.data().path())
+                            : Future.succeededFuture());
+        });
+    }
+
+    /** Uploads all events of a shard whose claim Redis has lost. Nobody else has them, and the next owner doesn't read this disk. */
+    Future<Void> abandon() {
+        Assembly running = parts;
+        if (running == null || !running.found.live().liveLog().isUndone()) {
+            return Future.succeededFuture();
+        }
+        running.streams.view().forEach(running.keepers::endWindow);
+        return rescue();
+    }
+
+    private Future<Void> rescue() {
+        return flush().timeout(RESCUE_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Tells the next owner where ids and frontiers stand. Without that, the next owner goes on at H, as after a kill. */
@@ -309,7 +321,10 @@ final class Lifecycle implements Service {
         Position archived = archive.newest();
         boolean hadStreams = configuration.textOrNull(ConfigurationKey.TIER_URL) != null
                 && !listing.streams().isEmpty();
-        Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, live.facts(), clock);
+        // Owners claim Redis first, and the tier then.
+        boolean claimIsLost = tierOwner != null
+                && tierOwner.newestShardEpoch() > live.liveLog().claimBefore();
+        Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, claimIsLost, live.facts(), clock);
         String redis = live.facts().runId();
         CallerContext callers = CallerContext.of(vertx);
         IdReservation ids = new IdReservation(

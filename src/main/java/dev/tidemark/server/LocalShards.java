@@ -251,7 +251,7 @@ final class LocalShards implements ShardHost {
     public Future<Void> stop(int number, boolean inOrder) {
         served.remove(number);
         Shard shard = Objects.requireNonNull(shards.remove(number));
-        Future<Void> released = inOrder ? shard.call(Lifecycle::release) : Future.succeededFuture();
+        Future<Void> released = shard.call(inOrder ? Lifecycle::release : Lifecycle::abandon);
         Future<Void> stopped = released.transform(ended -> shard.call(Lifecycle::stop));
         // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
         boolean handedOver = inOrder && shard.flushed;

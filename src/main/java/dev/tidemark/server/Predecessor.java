@@ -26,16 +26,18 @@ record Predecessor(long startMs, boolean clean, IdReservation.Stop stop, long lo
     /**
      * @param archived the newest event that the archives knew at the start
      * @param hadStreams true if a tier may have brought streams. They prove that there was a previous server, also without any event.
+     * @param claimIsLost true if the tier knows an owner of the shard that Redis has forgotten
      */
     static Predecessor of(
             ReservationFile file,
             AcknowledgedFile acknowledged,
             Position archived,
             boolean hadStreams,
+            boolean claimIsLost,
             RedisFacts redis,
             Clock clock) {
         ReservationFile.Reservation before = file.read();
-        boolean older = (before == null && hadStreams)
+        boolean older = ((before == null || claimIsLost) && hadStreams)
                 || isOlder(file, before == null ? 0 : before.highMs(), acknowledged, archived);
         if (before == null && !older) {
             return new Predecessor(0, true, IdReservation.Stop.NONE, 0, acknowledged.isExact());
@@ -46,8 +48,8 @@ record Predecessor(long startMs, boolean clean, IdReservation.Stop stop, long lo
                 ? "the archive is newer than the rest of the data directory"
                 : doubt(left, redis, acknowledged, file);
         long lostBelowMs = left.lostBelowMs();
-        // A Redis that has been running since then has lost nothing.
-        boolean doubted = !doubt.isEmpty() && left.doubts(redis.runId());
+        // A Redis that has been running since then has lost nothing, unless the old reservation came from there.
+        boolean doubted = !doubt.isEmpty() && (left.doubts(redis.runId()) || (older && file.isRestored()));
         if (doubted) {
             LOG.warn("{}, and Redis was restarted: what was acknowledged last may be lost", doubt);
             lostBelowMs = Math.max(lostBelowMs, startMs);

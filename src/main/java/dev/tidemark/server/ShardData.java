@@ -94,7 +94,7 @@ final class ShardData {
         Future<TierOwner> owner = claimTier(data, liveLog);
         return Future.join(known, reserved, owner)
                 .compose(ours -> TierParts.onWorker(vertx, () -> {
-                    copy(data, owner.result(), inTier -> known.result().getOrDefault(inTier.id(), inTier));
+                    copy(data, owner.result(), inTier -> newer(inTier, known.result()));
                     addMissing(data.archive(), known.result().values());
                     data.reservation().restore(reserved.result());
                     return owner.result();
@@ -116,6 +116,12 @@ final class ShardData {
                     owner.result().succeed(newest.result());
                     return owner.result();
                 }));
+    }
+
+    /** Redis hears of each change first. The tier has a later one only if Redis came back older. */
+    private static StreamRecord newer(StreamRecord inTier, Map<StreamId, StreamRecord> known) {
+        StreamRecord inRedis = known.getOrDefault(inTier.id(), inTier);
+        return !inRedis.deleted() && inTier.revision() > inRedis.revision() ? inTier : inRedis;
     }
 
     /** The records that Redis has. A tombstone takes the place of a description. */

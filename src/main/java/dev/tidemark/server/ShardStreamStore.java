@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.keeper.StreamStore;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
@@ -27,11 +28,11 @@ final class ShardStreamStore implements StreamStore {
     private static final long RETRY_MS = 200;
 
     private final Vertx vertx;
-    private final StreamStore local;
+    private final ArchiveStreamStore local;
     private final RedisLiveLog liveLog;
     private final TierParts tier;
 
-    ShardStreamStore(Vertx vertx, StreamStore local, RedisLiveLog liveLog, TierParts tier) {
+    ShardStreamStore(Vertx vertx, ArchiveStreamStore local, RedisLiveLog liveLog, TierParts tier) {
         this.vertx = vertx;
         this.local = local;
         this.liveLog = liveLog;
@@ -47,7 +48,8 @@ final class ShardStreamStore implements StreamStore {
     @Override
     public Future<Void> update(
             StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        String description = new StreamRecord(stream, settings, createdMs, false).describe();
+        String description =
+                local.revised(stream, settings, createdMs, adoption).describe();
         return written(() -> liveLog.register(stream, description), false)
                 .compose(registered -> local.update(stream, settings, createdMs, adoption));
     }

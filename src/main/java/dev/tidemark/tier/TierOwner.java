@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TierOwner {
     private static final String OWNERS = "owner/";
+    private static final Pattern OF_SHARD = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /** Number of claims that stay, for people who look into a failure. Only the newest one is needed. */
     static final int CLAIMS_KEPT = 8;
@@ -51,7 +54,7 @@ public final class TierOwner {
 
     /** True if the last owner of a store was a shard's server. */
     static boolean isOfShard(ObjectStore store) throws IOException {
-        return last(claims(store)).matches(OWNERS + "\\d+_\\d{19}-.*");
+        return OF_SHARD.matcher(last(claims(store))).matches();
     }
 
     /** True once a {@link #check} has found a later claim. Any thread. */
@@ -76,6 +79,12 @@ public final class TierOwner {
     public String newest() throws IOException {
         claims = claims(store);
         return last(claims);
+    }
+
+    /** The shard's epoch in the claim that {@link #newest} has found; 0 if that isn't the claim of a shard. */
+    public long newestShardEpoch() {
+        Matcher claim = OF_SHARD.matcher(last(claims));
+        return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }
 
     /** The claims that {@link #newest} has seen, and that can be deleted. */

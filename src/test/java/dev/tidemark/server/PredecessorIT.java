@@ -65,7 +65,7 @@ class PredecessorIT {
                 new RedisFacts("7.0.15", redisRunId, true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
-            return Predecessor.of(data.reservation(), acknowledged, archived, false, redis, CLOCK);
+            return Predecessor.of(data.reservation(), acknowledged, archived, false, false, redis, CLOCK);
         }
     }
 
@@ -133,7 +133,7 @@ class PredecessorIT {
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
             data.reservation().restore(text);
-            assertNoDoubt(Predecessor.of(data.reservation(), acknowledged, ACKNOWLEDGED, false, redis, CLOCK));
+            assertNoDoubt(Predecessor.of(data.reservation(), acknowledged, ACKNOWLEDGED, false, false, redis, CLOCK));
         }
     }
 

@@ -617,6 +617,79 @@ class ShardIT {
         assertEquals(List.of("1"), undone.payloads("orders"));
     }
 
+    /** Copies all keys of Redis. The result brings them back in one step, as a restart with older files does. */
+    private Runnable copyOfRedis() {
+        String copy = "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('COPY', key, key, 'DB', 1) end";
+        var copied = redis.ask("EVAL", copy, "0");
+        return () -> {
+            var unused = redis.ask("SWAPDB", "0", "1");
+            unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        };
+    }
+
+    @Test
+    void anOwnerWhoseClaimIsLostWithAnOlderRedisUploadsWhatItHas() throws IOException {
+        Host first = owner(1);
+        assertEquals(
+                201, first.api.put("sorted", "{\"acceptance_window\":\"10m\"}").status());
+        assertEquals(201, first.archive("orders", "1").status());
+        await(first.shards.flush(0));
+        await(first.shards.stop(0, true));
+        Runnable older = copyOfRedis();
+        Host second = owner(2);
+        assertEquals(201, second.produce(0, "2").status());
+        second.envelope("sorted", "time", clock.wallMs());
+        older.run();
+        Awaitility.await().until(() -> second.shards.isFenced(0));
+        await(second.shards.stop(0, false));
+
+        Host third = owner(3);
+        assertEquals(List.of("1", "2"), third.payloads("orders"));
+        assertEquals(List.of("1"), third.payloads("sorted"));
+    }
+
+    @Test
+    void anOlderRedisThatForgotAnOwnerIsALossAndBringsNoOldSettingsBack() throws IOException {
+        Host first = owner(1);
+        assertEquals(
+                201, first.api.put("orders", "{\"archive_max_age\":\"2h\"}").status());
+        assertEquals(201, first.archive("orders", "1").status());
+        await(first.shards.stop(0, true));
+        Runnable older = copyOfRedis();
+        Host second = owner(2);
+        assertEquals(
+                200, second.api.put("orders", "{\"archive_max_age\":\"30d\"}").status());
+        await(second.shards.flush(0));
+        assertEquals(201, second.produce(0, "2").status());
+        await(second.shards.stop(0, false));
+        older.run();
+
+        Host third = owner(3);
+        JsonObject settings = third.api.get(Api.stream("orders")).json().getJsonObject("settings");
+        assertEquals("30d", settings.getString("archive_max_age"));
+        assertEquals(
+                "lost", third.api.lines(Api.stream("orders") + "/events").get(1).getString("reason"));
+    }
+
+    @Test
+    void sortedEventsThatRedisLostDoNotWaitForTheirWindow() throws IOException {
+        Host old = owner(1);
+        assertEquals(
+                201,
+                old.api
+                        .put("sorted", "{\"acceptance_window\":\"10m\",\"stripes\":2}")
+                        .status());
+        old.envelope("sorted", "time", clock.wallMs());
+        var unused = redis.ask("FLUSHALL");
+        unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> old.api.seam("sorted").getValue("watermark") != null);
+        await(old.shards.stop(0, false));
+
+        assertEquals(List.of("1"), owner(2).payloads("sorted"));
+    }
+
     @Test
     void aClaimThatRedisLostIsMadeAgainUnderTheSameEpoch() throws IOException {
         Host host = owner(1);

@@ -61,6 +61,9 @@ public final class PrefixOwner {
     /** Token of the process that we claimed the prefix from. */
     private volatile String before = "";
 
+    /** The last claim of another process that Redis has shown; 0 if there was none. */
+    private volatile long othersClaim;
+
     private final AtomicLong beat = new AtomicLong();
     private final Set<RedisLink> links = ConcurrentHashMap.newKeySet();
     /** The server that has taken the prefix from us for good; null if none has. */
@@ -136,6 +139,15 @@ public final class PrefixOwner {
         return taken != null;
     }
 
+    long othersClaim() {
+        return othersClaim;
+    }
+
+    /** True if we are fenced by an earlier owner's claim: Redis has lost ours, and all that we have written since. */
+    boolean isUndone() {
+        return isFenced() && othersClaim < epoch;
+    }
+
     // ---- new connections
 
     /**
@@ -193,7 +205,9 @@ public final class PrefixOwner {
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
         if (isChosen() && (isFenced() || (!ours && found.exists()))) {
-            taken = Objects.requireNonNullElse(taken, found.where);
+            if (!isFenced()) {
+                giveUpTo(found);
+            }
             // That is normal in a cluster, and the next owner can do what was asked.
             return link.context()
                     .failedFuture(new LiveLogException(
@@ -237,6 +251,11 @@ public final class PrefixOwner {
                                         + "; give one of them another redis.prefix"));
     }
 
+    private void giveUpTo(Owner other) {
+        othersClaim = other.claim;
+        taken = other.where;
+    }
+
     private static Future<Void> refused(RedisLink link, String why) {
         return link.context()
                 .failedFuture(new LiveLogException(
@@ -249,6 +268,7 @@ public final class PrefixOwner {
         settled.accumulateAndGet(next - 1, Math::min);
         if (!found.token.equals(token)) {
             before = found.token;
+            othersClaim = found.claim;
         }
         return link.send(Scripts.eval(Scripts.CLAIM, link.keys().owner())
                         .arg(found.text)
@@ -355,7 +375,7 @@ public final class PrefixOwner {
             }
             elsewhere = true;
             if (isChosen()) {
-                taken = now.where;
+                giveUpTo(now);
             }
             LOG.atLevel(isChosen() ? Level.WARN : Level.ERROR)
                     .log(

@@ -153,6 +153,16 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return owner.isFenced();
     }
 
+    /** True if the prefix is lost for good because Redis came back with the claim of an earlier owner. */
+    public boolean isUndone() {
+        return owner.isUndone();
+    }
+
+    /** The claim that the prefix had before {@link #open}; 0 if there was none. */
+    public long claimBefore() {
+        return owner.othersClaim();
+    }
+
     private void beat() {
         if (beating.compareAndSet(false, true)) {
             use(shared -> owner.beat(shared.link).compose(written -> {
