@@ -208,6 +208,20 @@ class ForeignHandsTest {
         assertEquals(numbers(1, 4), world.memory());
     }
 
+    @Test
+    void onlyALossThatIsCertainEndsAnAcceptanceWindow() {
+        KeeperWorld sorted = new KeeperWorld(Map.of(Setting.ACCEPTANCE_WINDOW, 600_000L));
+        List<Position> ids = succeeded(sorted.append(3)).ids();
+        sorted.pass(A_ROUND_MS);
+        // Refused appends of an earlier server leave such holes, too.
+        sorted.liveLog.removeByOthers(stripe, ids.get(1));
+        sorted.pass(A_ROUND_MS);
+        assertTrue(sorted.seal().isBefore(ids.get(0)));
+        sorted.liveLog.deleteByOthers(stripe);
+        sorted.pass(A_ROUND_MS);
+        assertEquals(ids.get(2), sorted.seal());
+    }
+
     // ---- another key in its place
 
     private final StripeId other = new StripeId(new StreamId(new StreamName("other"), new Generation(7)), 0);

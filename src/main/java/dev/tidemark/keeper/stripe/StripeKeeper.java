@@ -352,6 +352,7 @@ public final class StripeKeeper extends StripeOwner {
             }
             if (reconnect.foundLess()) {
                 memory.foldSoon();
+                memory.endWindow();
             }
             if (found.succeeded()) {
                 List<PendingAppend> open = queue.landAll();

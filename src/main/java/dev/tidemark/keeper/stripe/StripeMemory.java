@@ -265,12 +265,16 @@ public final class StripeMemory {
         context.heldBytes = bytes;
     }
 
-    /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. They don't wait for their window to end. */
+    /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
     void foldSoon() {
         if (hasUnfolded() && stream.foldSoonThrough().compareTo(watermark) <= 0) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
         stream.foldSoon();
+    }
+
+    /** Lets the events in the acceptance window be folded now. Only for a loss that is certain, because it makes other events late. */
+    void endWindow() {
         if (window != null) {
             stream.finalEarly(stream.newest());
         }
