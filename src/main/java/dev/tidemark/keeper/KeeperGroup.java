@@ -205,8 +205,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
 
     /** Makes the order of a stream's events final now, so that all of them can be folded. Any thread. */
     public void endWindow(LiveStream stream) {
-        KeeperStream kept = (KeeperStream) stream;
-        kept.finalEarly(kept.newest());
+        ((KeeperStream) stream).endWindow();
     }
 
     /** Closes the stripes of a deleted stream; appends under way fail. */

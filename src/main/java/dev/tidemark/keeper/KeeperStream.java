@@ -315,6 +315,11 @@ public final class KeeperStream implements LiveStream {
         changed();
     }
 
+    /** Ends the window early for all events that the stream has now. */
+    public void endWindow() {
+        finalEarly(newest());
+    }
+
     /** The position up to which the stream's order is final. */
     public Position frontier() {
         Position frontier = Position.MAX;

@@ -147,13 +147,14 @@ final class Lifecycle implements Service {
             return Future.succeededFuture();
         }
         TierParts tier = Objects.requireNonNull(running.tier);
-        return (tier.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> leave(running, tier));
+        return (tier.hasUrgent() ? rescue() : Future.<Void>succeededFuture())
+                .transform(tried -> handOver(running, tier));
     }
 
-    private Future<Void> leave(Assembly running, TierParts tier) {
+    private Future<Void> handOver(Assembly running, TierParts tier) {
         return running.keepers.stopIfQuiet().compose(stopped -> {
             if (!stopped) {
-                return vertx.timer(QUIET_LOOK_MS).compose(passed -> leave(running, tier));
+                return vertx.timer(QUIET_LOOK_MS).compose(passed -> handOver(running, tier));
             }
             running.fold.end();
             tier.end();

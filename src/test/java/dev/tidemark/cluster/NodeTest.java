@@ -103,7 +103,8 @@ class NodeTest {
         giver.stops = 0;
         cluster.nodes.get(2).prepareMs = 2_000;
         giver.leave();
-        while (giver.stops == 0) {
+        for (int ms = 0; giver.stops == 0; ms += 10) {
+            assertTrue(ms < 10_000, "no hand-over begins");
             cluster.pass(10);
         }
         taker.leave();

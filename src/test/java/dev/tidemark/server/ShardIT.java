@@ -627,14 +627,18 @@ class ShardIT {
         };
     }
 
-    @Test
-    void anOwnerWhoseClaimIsLostWithAnOlderRedisUploadsWhatItHas() throws IOException {
+    /** The first owner makes a stream, archives an event in "orders", and hands the shard over. */
+    private void handOverWith(String stream, String settings) throws IOException {
         Host first = owner(1);
-        assertEquals(
-                201, first.api.put("sorted", "{\"acceptance_window\":\"10m\"}").status());
+        assertEquals(201, first.api.put(stream, settings).status());
         assertEquals(201, first.archive("orders", "1").status());
         await(first.shards.flush(0));
         await(first.shards.stop(0, true));
+    }
+
+    @Test
+    void anOwnerWhoseClaimIsLostWithAnOlderRedisUploadsWhatItHas() throws IOException {
+        handOverWith("sorted", "{\"acceptance_window\":\"10m\"}");
         Runnable older = copyOfRedis();
         Host second = owner(2);
         assertEquals(201, second.produce(0, "2").status());
@@ -650,11 +654,7 @@ class ShardIT {
 
     @Test
     void anOlderRedisThatForgotAnOwnerIsALossAndBringsNoOldSettingsBack() throws IOException {
-        Host first = owner(1);
-        assertEquals(
-                201, first.api.put("orders", "{\"archive_max_age\":\"2h\"}").status());
-        assertEquals(201, first.archive("orders", "1").status());
-        await(first.shards.stop(0, true));
+        handOverWith("orders", "{\"archive_max_age\":\"2h\"}");
         Runnable older = copyOfRedis();
         Host second = owner(2);
         assertEquals(

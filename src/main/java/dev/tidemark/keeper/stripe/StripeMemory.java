@@ -276,7 +276,7 @@ public final class StripeMemory {
     /** Lets the events in the acceptance window be folded now. Only for a loss that is certain, because it makes other events late. */
     void endWindow() {
         if (window != null) {
-            stream.finalEarly(stream.newest());
+            stream.endWindow();
         }
     }
 
