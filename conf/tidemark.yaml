@@ -163,7 +163,7 @@ subscriber_buffer: 1MiB
 # How long a stop waits for the last fold. 100ms to 1h.
 shutdown_timeout: 30s
 
-# A copy of the archive in object storage, or on another disk. See "Archive in object storage" in docs/operations.md.
+# A copy of the archive in object storage, or on another disk. See docs/object-storage.md.
 tier:
   # none, file:///path, or s3://bucket/prefix?region=eu-central-1. For a service other than AWS, add &endpoint=https://host and, if it wants
   # that, &path_style=true. The login comes from where the tools of AWS look: environment variables, ~/.aws, or the role of the machine.
