@@ -172,6 +172,7 @@ tier:
   # An archived event is in the copy at the latest after so long. 1s to 24h.
   max_lag: 5m
   # Most uploads in a minute that are made because of max_lag, so that many slow streams don't cost much. 1 to 100000.
+  # In a cluster this counts in each shard; cluster.uploads_per_minute limits all shards together.
   uploads_per_minute: 120
   # true: an event is trimmed from Redis only after it is in the copy, so that the loss of this machine loses nothing as long as Redis is
   # elsewhere. While the copy can't be written, Redis fills up.
@@ -197,6 +198,9 @@ cluster:
   secret: none
   # Number of parts (shards) into which the streams are dealt. The same for all nodes, and fixed once there are streams. 1 to 256.
   shards: 12
+  # Most uploads in a minute that the whole cluster makes because of tier.max_lag. Each shard gets an equal share, but at least 1 and at
+  # most tier.uploads_per_minute. none, or 1 to 10000000.
+  uploads_per_minute: none
   # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them sooner.
   dead_after: 2500ms
   # Longest wait of a request for a stream that no node has at the moment. 0s to 1m.

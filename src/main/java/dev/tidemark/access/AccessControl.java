@@ -5,6 +5,7 @@ import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,13 @@ public final class AccessControl {
         if (options != null) {
             jwtFile.ifChanged(text -> known = new Known(known.tokens(), new JwtKeys(vertx, options, text)));
         }
+    }
+
+    /** Sentences for the operator about tokens, keys and certificates that can't be read; none if all is well. Never blocks. */
+    public List<String> warnings() {
+        return Stream.of(tokensFile.trouble(), jwtFile.trouble())
+                .filter(trouble -> !trouble.isEmpty())
+                .toList();
     }
 
     /** The client that shows this token; null for none. */

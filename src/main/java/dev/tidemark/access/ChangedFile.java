@@ -17,7 +17,8 @@ public final class ChangedFile {
     /** Hash of the text that was read last. */
     private String read = "";
 
-    private String trouble = "";
+    /** Read by any thread. */
+    private volatile String trouble = "";
 
     /** @param file null for none, which never changes */
     public ChangedFile(@Nullable Path file) {
@@ -48,10 +49,18 @@ public final class ChangedFile {
         } catch (IOException | IllegalArgumentException e) {
             now = "can't be used: " + e.getMessage();
         }
-        if (!now.isEmpty() && !now.equals(trouble)) {
-            LOG.error("{}: {}{}", file, now, read.isEmpty() ? "" : "; what it said before stays in force");
+        if (!now.isEmpty()) {
+            now = file + ": " + now + (read.isEmpty() ? "" : "; what it said before stays in force");
+            if (!now.equals(trouble)) {
+                LOG.error("{}", now);
+            }
         }
         trouble = now;
         return taken;
+    }
+
+    /** The reason why the last look failed; empty if it didn't. Any thread. */
+    String trouble() {
+        return trouble;
     }
 }

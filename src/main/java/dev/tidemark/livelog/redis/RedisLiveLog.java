@@ -26,6 +26,7 @@ import io.vertx.redis.client.Response;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,7 +35,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -288,13 +288,16 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     }
 
     private Future<Map<String, String>> fields(String hash) {
-        // Redis 6 answers with names and values in turn, or with a map; the client reads both.
-        return send(Request.cmd(Command.HGETALL).arg(hash))
-                .map(answer -> answer == null
-                        ? Map.of()
-                        : answer.getKeys().stream()
-                                .collect(Collectors.toMap(
-                                        name -> name, name -> answer.get(name).toString())));
+        return send(Request.cmd(Command.HGETALL).arg(hash)).map(RedisLiveLog::pairs);
+    }
+
+    /** Reads names and values, which come in turn. Don't look them up by name: the client searches the whole answer for each one. */
+    static Map<String, String> pairs(@Nullable Response hash) {
+        Map<String, String> pairs = new HashMap<>();
+        for (int i = 0; hash != null && i + 1 < hash.size(); i += 2) {
+            pairs.put(hash.get(i).toString(), hash.get(i + 1).toString());
+        }
+        return pairs;
     }
 
     @Override

@@ -116,10 +116,17 @@ public record Configuration(
         own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + "." + shard + "}");
         own.put(ConfigurationKey.TIER_URL, StoreUrl.below(get(ConfigurationKey.TIER_URL), name));
         own.put(ConfigurationKey.TIER_REQUIRED, true);
+        own.put(ConfigurationKey.TIER_UPLOADS_PER_MINUTE, uploadsPerMinuteOfShard());
         own.put(ConfigurationKey.REDIS_REPLICAS, replicas());
         own.put(ConfigurationKey.KEEPERS, 1);
         own.put(ConfigurationKey.MEMORY_MAX, get(ConfigurationKey.MEMORY_MAX) / get(ConfigurationKey.CLUSTER_SHARDS));
         return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));
+    }
+
+    /** A shard's share of the cluster's uploads, within the limit for one shard. At least 1, or a shard would never be copied. */
+    private int uploadsPerMinuteOfShard() {
+        int share = get(ConfigurationKey.CLUSTER_UPLOADS_PER_MINUTE) / get(ConfigurationKey.CLUSTER_SHARDS);
+        return Math.max(1, Math.min(share, get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE)));
     }
 
     /** Number of servers among which the streams are dealt: the shards of a cluster, or 1. */

@@ -247,6 +247,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<String> CLUSTER_SECRET = key("cluster.secret", ValueForm.secret(), "none");
     /** Number of parts into which the cluster's streams are dealt. */
     public static final ConfigurationKey<Integer> CLUSTER_SHARDS = key("cluster.shards", ValueForm.count(1, 256), "12");
+    /** Most uploads in a minute, of all shards together, that are made because of {@link #TIER_MAX_LAG}. */
+    public static final ConfigurationKey<Integer> CLUSTER_UPLOADS_PER_MINUTE =
+            key("cluster.uploads_per_minute", ValueForm.countOrNone(1, 10_000_000), "none");
     /** Silence of a node after which others take over what it has. */
     public static final ConfigurationKey<Long> CLUSTER_DEAD_AFTER =
             key("cluster.dead_after", ValueForm.duration("500ms", "1m"), "2500ms");
