@@ -67,11 +67,12 @@ resp:
 auth:
   # File with tokens and their rights, which `tidemark token create` writes. Read again when it changes. none: no tokens.
   tokens_file: none
-  # JSON Web Tokens of others. The rights stand in a claim: {"read": ["orders/"], "write": [], "admin": false, "metrics": false}
+  # JSON Web Tokens of others. See docs/operations.md.
   jwt:
-    # Key set of the issuer (JWKS). Read again when it changes. none: no such tokens.
+    # Key set of the issuer (JWKS): its URL, which is fetched every 5 minutes and when a token has an unknown key, or a file, which is
+    # read again when it changes. none: no such tokens.
     jwks: none
-    # In place of a key set, one public key in PEM form.
+    # In place of a key set, a file with one public key or certificate in PEM form.
     key: none
     # Issuer that a token must have. none: any will do.
     issuer: none
@@ -79,8 +80,11 @@ auth:
     audience: none
     # Difference between the issuer's clock and ours that is tolerated. 0s to 1h.
     leeway: 30s
-    # Claim that holds the rights.
+    # Claim that holds the rights, or a path to it such as realm_access.roles. It has scopes ("read:orders/ write:orders/ metrics admin",
+    # or a list of them), or an object: {"read": ["orders/"], "write": [], "admin": false, "metrics": false}
     claim: tidemark
+    # Only scopes that begin with this text count, such as tidemark. for tidemark.read:orders/. none: scopes have no prefix.
+    scope_prefix: none
 
 redis:
   # A Redis (6.2 or later) or Valkey that runs already: redis://, rediss:// or unix://. With Sentinels, which know the

@@ -4,17 +4,25 @@ import dev.tidemark.runtime.Clock;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Decides what the bearer of a token may do. Tokens come from a file of ours, or from others as JSON Web Tokens. Both files are read again
- * when they change. Any thread.
+ * Decides what the bearer of a token may do. Tokens come from a file of ours, or from others as JSON Web Tokens. The file and the issuer's
+ * keys are read again when they change. Any thread.
  */
 public final class AccessControl {
+    private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
     /** Time after which a token that wasn't valid is looked up again: it may not have been valid yet. */
     private static final long REFUSED_MS = 1_000;
+
+    private static final String UNKNOWN = "it is unknown, revoked or expired";
 
     /**
      * The rights of a token for now.
@@ -22,14 +30,19 @@ public final class AccessControl {
      * @param name name of the token; empty if the token isn't valid
      * @param untilMs time at which the token expires
      * @param source the tokens that this was looked up in
+     * @param refusal the reason why the token isn't valid; empty if it is valid
      */
-    record Grant(String name, Rights rights, long untilMs, Object source) {
+    record Grant(String name, Rights rights, long untilMs, Object source, String refusal) {
+        Grant(String name, Rights rights, long untilMs, Object source) {
+            this(name, rights, untilMs, source, "");
+        }
+
         boolean isKnown() {
             return !name.isEmpty();
         }
     }
 
-    /** All that a token is looked up in. Replaced as a whole when a file has changed. */
+    /** All that a token is looked up in. Replaced as a whole when a part has changed. */
     private record Known(Tokens tokens, @Nullable JwtKeys jwt) {}
 
     private final @Nullable JwtOptions jwt;
@@ -38,29 +51,45 @@ public final class AccessControl {
     private final Vertx vertx;
     private final Tokens own;
     private final Caller everybody;
-    private final ChangedFile tokensFile;
-    private final ChangedFile jwtFile;
+    private final ChangedText tokensFile;
+    private final ChangedText keys;
+    private final @Nullable KeySetDownload download;
+    /** The minute in which each reason was last logged. */
+    private final Map<JwtKeys.Refusal, Long> logged = new ConcurrentHashMap<>();
+
+    // Written by the thread that looks at the files.
     private volatile Known known;
+    private volatile String leftOut = "";
+    private volatile List<String> certificateTroubles = List.of();
 
     /** The server's own token, for requests to itself. */
     public final String ownToken = Tokens.random(new SecureRandom());
 
     /**
-     * Reads the files. Blocks. Without any file, everybody may do everything.
+     * Reads tokens and keys. Blocks. Without both, everybody may do everything.
      *
      * @param tokens file with our own tokens; null for none
      * @param jwt the source of JSON Web Tokens; null for none
      */
     public AccessControl(@Nullable Path tokens, @Nullable JwtOptions jwt, Vertx vertx, Clock clock) {
+        this(tokens == null && jwt == null, tokens, jwt, vertx, clock);
+    }
+
+    private AccessControl(boolean open, @Nullable Path tokens, @Nullable JwtOptions jwt, Vertx vertx, Clock clock) {
         this.jwt = jwt;
-        this.open = tokens == null && jwt == null;
+        this.open = open;
         this.vertx = vertx;
         this.clock = clock;
         own = new Tokens(
                 List.of(new Tokens.Entry("the server itself", Tokens.hash(ownToken), Rights.ALL, Tokens.NEVER)));
-        known = new Known(own, null);
-        tokensFile = new ChangedFile(tokens);
-        jwtFile = new ChangedFile(jwt == null ? null : jwt.file());
+        known = new Known(own, jwt == null ? null : new JwtKeys(jwt));
+        tokensFile =
+                ChangedText.ofFile("auth.tokens_file", tokens, "the old tokens are still valid, also revoked ones");
+        download = jwt != null && jwt.isDownloaded() ? new KeySetDownload(jwt.keys(), clock) : null;
+        String kept = "the old keys are still valid, also withdrawn ones";
+        keys = download == null
+                ? ChangedText.ofFile("auth.jwt", jwt == null ? null : Path.of(jwt.keys()), kept)
+                : new ChangedText("auth.jwt: " + download, kept, download);
         everybody = new Caller(this, null);
         look();
     }
@@ -70,24 +99,48 @@ public final class AccessControl {
         return new AccessControl(null, null, vertx, clock);
     }
 
+    /** Access control that knows only {@link #ownToken}. */
+    public static AccessControl closed(Vertx vertx, Clock clock) {
+        return new AccessControl(false, null, null, vertx, clock);
+    }
+
     public boolean isOpen() {
         return open;
     }
 
-    /** Reads the files again if they have changed. A file that can't be read changes nothing, and is tried again. Blocks. */
+    /** Takes tokens and keys again if they have changed. A failure changes nothing, and is tried again. Blocks. */
     public void look() {
-        tokensFile.ifChanged(text -> known = new Known(own.and(Tokens.parse(text)), known.jwt()));
+        tokensFile.ifChanged(this::takeTokens);
         JwtOptions options = jwt;
         if (options != null) {
-            jwtFile.ifChanged(text -> known = new Known(known.tokens(), new JwtKeys(vertx, options, text)));
+            keys.ifChanged(text -> known = new Known(known.tokens(), new JwtKeys(vertx, options, text)));
         }
     }
 
-    /** Sentences for the operator about tokens, keys and certificates that can't be read; none if all is well. Never blocks. */
+    private void takeTokens(String text) {
+        List<String> bad = new ArrayList<>();
+        known = new Known(own.and(Tokens.parse(text, bad::add)), known.jwt());
+        bad.forEach(reason -> LOG.error("{}", reason));
+        leftOut = bad.isEmpty()
+                ? ""
+                : bad.get(0) + (bad.size() > 1 ? "; the log names " + (bad.size() - 1) + " more" : "");
+    }
+
+    /** Replaces the sentences about the server's own certificates in {@link #warnings}. */
+    public void reportCertificates(List<String> troubles) {
+        certificateTroubles = List.copyOf(troubles);
+    }
+
+    /** Sentences for the operator about tokens, keys and certificates that can't be used; none if all is well. Never blocks. */
     public List<String> warnings() {
-        return Stream.of(tokensFile.trouble(), jwtFile.trouble())
-                .filter(trouble -> !trouble.isEmpty())
-                .toList();
+        List<String> all = new ArrayList<>(List.of(tokensFile.trouble(), leftOut, keys.trouble()));
+        JwtKeys now = known.jwt();
+        if (now != null && now.isEmpty()) {
+            all.add("auth.jwt: there is no usable key, so every JSON Web Token is refused");
+        }
+        all.addAll(certificateTroubles);
+        all.removeIf(String::isEmpty);
+        return all;
     }
 
     /** The client that shows this token; null for none. */
@@ -104,12 +157,34 @@ public final class AccessControl {
         if (open) {
             return new Grant("everybody", Rights.ALL, Tokens.NEVER, now);
         }
-        Grant found = token == null || token.isEmpty() ? null : find(token, now);
-        return found == null ? new Grant("", Rights.NONE, clock.wallMs() + REFUSED_MS, now) : found;
+        if (token == null || token.isEmpty()) {
+            return refused(UNKNOWN, now);
+        }
+        Grant ours = now.tokens().find(token, clock.wallMs(), now);
+        if (ours != null) {
+            return ours;
+        }
+        JwtKeys issuer = now.jwt();
+        try {
+            return issuer != null && JwtKeys.looksLikeOne(token) ? issuer.find(token, now) : refused(UNKNOWN, now);
+        } catch (JwtKeys.RefusedException e) {
+            note(e.refusal);
+            return refused(e.refusal.reason, now);
+        }
     }
 
-    private @Nullable Grant find(String token, Known in) {
-        Grant ours = in.tokens().find(token, clock.wallMs(), in);
-        return ours != null || in.jwt() == null ? ours : in.jwt().find(token, in);
+    private Grant refused(String reason, Known in) {
+        return new Grant("", Rights.NONE, clock.wallMs() + REFUSED_MS, in, reason);
+    }
+
+    /** Logs each reason once a minute at most, because anybody can cause a refusal. */
+    private void note(JwtKeys.Refusal refusal) {
+        if (download != null && refusal.asksForKeys()) {
+            download.hurry();
+        }
+        Long minute = TimeUnit.NANOSECONDS.toMinutes(clock.monotonicNs());
+        if (!minute.equals(logged.put(refusal, minute))) {
+            LOG.warn("refused a JSON Web Token: {}", refusal.reason);
+        }
     }
 }

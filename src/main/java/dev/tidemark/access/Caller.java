@@ -54,7 +54,7 @@ public final class Caller {
                     Problem.Kind.UNAUTHORIZED,
                     token == null
                             ? "a token is needed here, in the header Authorization: Bearer TOKEN"
-                            : "the token isn't valid: it is unknown, revoked or expired");
+                            : "the token isn't valid: " + now.refusal());
         }
         return now.rights();
     }

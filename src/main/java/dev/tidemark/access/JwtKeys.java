@@ -2,44 +2,72 @@ package dev.tidemark.access;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.json.DecodeException;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import io.vertx.ext.auth.JWTOptions;
-import io.vertx.ext.auth.PubSecKeyOptions;
+import io.vertx.ext.auth.NoSuchKeyIdException;
 import io.vertx.ext.auth.User;
 import io.vertx.ext.auth.authentication.TokenCredentials;
 import io.vertx.ext.auth.jwt.JWTAuth;
 import io.vertx.ext.auth.jwt.JWTAuthOptions;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.spec.X509EncodedKeySpec;
-import java.util.Base64;
-import java.util.List;
-import java.util.Map;
+import java.security.SignatureException;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Checks JSON Web Tokens with the keys of their issuer. Vert.x does the checking; this class reads the keys and the rights. Any thread. */
+/** Checks JSON Web Tokens with the keys of their issuer. Vert.x does the checking; this class says why a token is refused. Any thread. */
 final class JwtKeys {
-    /** The signatures that each type of public key can check. */
-    private static final Map<String, List<String>> ALGORITHMS = Map.of(
-            "RSA", List.of("RS256", "RS384", "RS512"),
-            "EC", List.of("ES256", "ES384", "ES512"),
-            "EdDSA", List.of("EdDSA"));
+    static final String NONE_USABLE = "none of the keys can be used to check a signature";
 
     private static final Pattern SIGNED = Pattern.compile("[^.]+\\.[^.]+\\.[^.]+");
     /** A token that says nothing and has no signature. */
     private static final String UNSIGNED = "e30.e30";
 
+    /** The reasons for a refusal. They quote nothing of a token, so they are safe in answers and in the log. */
+    enum Refusal {
+        MALFORMED("it isn't a signed JSON Web Token"),
+        NO_KEYS("the server has no key of the issuer"),
+        UNKNOWN_KEY("the issuer's keys have none for its kid and alg"),
+        SIGNATURE("its signature doesn't match the issuer's key"),
+        ISSUER("its iss isn't exactly that of auth.jwt.issuer"),
+        AUDIENCE("its aud lacks that of auth.jwt.audience"),
+        TIME("it is expired or not valid yet (exp, nbf, iat)"),
+        NO_RIGHTS("it has no rights in the claim that auth.jwt.claim names");
+
+        final String reason;
+
+        Refusal(String reason) {
+            this.reason = reason;
+        }
+
+        /** True if newer keys of the issuer may make the token valid. */
+        boolean asksForKeys() {
+            return this == NO_KEYS || this == UNKNOWN_KEY || this == SIGNATURE;
+        }
+    }
+
+    /** A token isn't valid. */
+    static final class RefusedException extends Exception {
+        final Refusal refusal;
+
+        RefusedException(Refusal refusal) {
+            super(refusal.reason, null, false, false);
+            this.refusal = refusal;
+        }
+    }
+
     private final JwtOptions options;
     /** Null if the issuer has no keys now. */
     private final @Nullable JWTAuth auth;
 
+    /** Has no keys, and refuses every token. */
+    JwtKeys(JwtOptions options) {
+        this.options = options;
+        this.auth = null;
+    }
+
     /**
-     * @param keys the text of the file
-     * @throws IllegalArgumentException if it holds no key that can be used
+     * @param keys a text for {@link IssuerKeys}
+     * @throws IllegalArgumentException if the text holds no key that can be used, and isn't an empty key set
      */
     JwtKeys(Vertx vertx, JwtOptions options, String keys) {
         this.options = options;
@@ -50,97 +78,68 @@ final class JwtKeys {
         if (options.audience() != null) {
             checks.addAudience(options.audience());
         }
-        JWTAuthOptions all = new JWTAuthOptions();
-        if (keys.stripLeading().startsWith("{")) {
-            addSet(keys, all);
-        } else {
-            addKey(keys, all);
-        }
+        JWTAuthOptions all = IssuerKeys.read(keys, options.isDownloaded());
         boolean hasNone = all.getJwks() == null && all.getPubSecKeys() == null;
-        if (!hasNone && isOpenTo(UNSIGNED, JWTAuth.create(vertx, all))) {
-            throw new IllegalArgumentException("none of the keys can be used to check a signature");
+        // Vert.x leaves out keys that it can't use, and without any key it takes tokens without a signature.
+        if (!hasNone && check(UNSIGNED, JWTAuth.create(vertx, all)).succeeded()) {
+            throw new IllegalArgumentException(NONE_USABLE);
         }
         auth = hasNone ? null : JWTAuth.create(vertx, all.setJWTOptions(checks));
     }
 
-    /**
-     * True if a token is taken. Vert.x leaves out keys that it can't use, such as those whose certificate has expired, and without any key it
-     * takes tokens without a signature.
-     */
-    private static boolean isOpenTo(String token, JWTAuth auth) {
+    boolean isEmpty() {
+        return auth == null;
+    }
+
+    /** True if a token has the three parts of a JSON Web Token. */
+    static boolean looksLikeOne(String token) {
+        return SIGNED.matcher(token).matches();
+    }
+
+    private static Future<User> check(String token, JWTAuth auth) {
         try {
-            return auth.authenticate(new TokenCredentials(token)).succeeded();
+            return auth.authenticate(new TokenCredentials(token));
         } catch (RuntimeException malformed) {
-            return false;
+            return Future.failedFuture(malformed);
         }
     }
 
-    private static void addSet(String text, JWTAuthOptions to) {
-        try {
-            JsonArray keys = new JsonObject(text).getJsonArray("keys");
-            if (keys == null) {
-                throw new IllegalArgumentException("isn't a key set: 'keys' is missing");
-            }
-            keys.forEach(key -> to.addJwk((JsonObject) key));
-        } catch (DecodeException | ClassCastException e) {
-            throw new IllegalArgumentException("isn't a key set in JSON (JWKS)", e);
+    /** The rights of a token. */
+    AccessControl.Grant find(String token, Object source) throws RefusedException {
+        if (!looksLikeOne(token)) {
+            throw new RefusedException(Refusal.MALFORMED);
         }
+        if (auth == null) {
+            throw new RefusedException(Refusal.NO_KEYS);
+        }
+        Future<User> checked = check(token, auth);
+        if (!checked.succeeded()) {
+            throw new RefusedException(refusal(checked.cause()));
+        }
+        JsonObject claims = Objects.requireNonNull(checked.result().attributes().getJsonObject("accessToken"));
+        Rights rights = ClaimedRights.of(claims, options.claim(), options.scopePrefix());
+        if (rights == null) {
+            throw new RefusedException(Refusal.NO_RIGHTS);
+        }
+        long untilMs = claims.getValue("exp") instanceof Number expires
+                ? 1_000 * (expires.longValue() + options.leewaySeconds())
+                : Tokens.NEVER;
+        Object subject = Objects.requireNonNullElseGet(claims.getValue("sub"), () -> Tokens.hash(token));
+        return new AccessControl.Grant("jwt " + subject, rights, untilMs, source);
     }
 
-    private static void addKey(String pem, JWTAuthOptions to) {
-        String body = pem.replaceAll("-----[A-Z ]+-----|\\s", "");
-        for (Map.Entry<String, List<String>> type : ALGORITHMS.entrySet()) {
-            try {
-                var unused = KeyFactory.getInstance(type.getKey())
-                        .generatePublic(
-                                new X509EncodedKeySpec(Base64.getDecoder().decode(body)));
-                type.getValue()
-                        .forEach(algorithm -> to.addPubSecKey(
-                                new PubSecKeyOptions().setAlgorithm(algorithm).setBuffer(pem)));
-                return;
-            } catch (GeneralSecurityException e) {
-                // It is a key of another type.
-            }
+    /** Vert.x tells the failed checks of claims apart only by its messages. */
+    private static Refusal refusal(Throwable failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof NoSuchKeyIdException) {
+            return Refusal.UNKNOWN_KEY;
+        } else if (failure instanceof SignatureException || failure.getCause() instanceof SignatureException) {
+            return Refusal.SIGNATURE;
+        } else if (message.startsWith("Invalid JWT audience")) {
+            return Refusal.AUDIENCE;
+        } else if (message.startsWith("Invalid JWT issuer")) {
+            return Refusal.ISSUER;
         }
-        throw new IllegalArgumentException("isn't a public key in PEM form (RSA, EC or EdDSA)");
-    }
-
-    /** The rights of a token; null if it isn't valid. */
-    AccessControl.@Nullable Grant find(String token, Object source) {
-        if (auth == null || !SIGNED.matcher(token).matches()) {
-            return null;
-        }
-        try {
-            Future<User> checked = auth.authenticate(new TokenCredentials(token));
-            return checked.succeeded() ? grant(token, checked.result(), source) : null;
-        } catch (RuntimeException malformed) {
-            return null;
-        }
-    }
-
-    private AccessControl.@Nullable Grant grant(String token, User user, Object source) {
-        JsonObject claims = Objects.requireNonNull(user.attributes().getJsonObject("accessToken"));
-        if (!(claims.getValue(options.claim()) instanceof JsonObject rights)) {
-            return null;
-        }
-        Long expires = claims.getLong("exp");
-        return new AccessControl.Grant(
-                "jwt " + claims.getString("sub", Tokens.hash(token)),
-                new Rights(
-                        prefixes(rights, "read"),
-                        prefixes(rights, "write"),
-                        Boolean.TRUE.equals(rights.getValue("admin")),
-                        Boolean.TRUE.equals(rights.getValue("metrics"))),
-                expires == null ? Tokens.NEVER : 1_000 * (expires + options.leewaySeconds()),
-                source);
-    }
-
-    private static List<String> prefixes(JsonObject rights, String field) {
-        return rights.getValue(field) instanceof JsonArray list
-                ? list.stream()
-                        .filter(String.class::isInstance)
-                        .map(String.class::cast)
-                        .toList()
-                : List.of();
+        return message.startsWith("Invalid JWT token: token expired") ? Refusal.TIME : Refusal.MALFORMED;
     }
 }

@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,8 +44,8 @@ final class Tokens {
     static final long NEVER = Units.NONE;
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-    private static final Pattern ENTRY =
-            Pattern.compile("(?m)^([^\\s#:]+)[ \t]*:.*((\n[ \t]*(#.*)?)*\n[ \t]+[^\\s#].*)*\n?");
+    private static final Pattern FIRST_LINE = Pattern.compile("([^\\s#:]++)[ \t]*+:");
+    private static final Pattern BEHIND_LINE = Pattern.compile("(?<=\n)|(?<=\r)(?!\n)");
     private static final List<String> FIELDS = List.of("sha256", "read", "write", "admin", "metrics", "expires");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
     private static final String PREFIX = "tdm_";
@@ -96,30 +97,66 @@ final class Tokens {
 
     // ---- the file
 
+    /** The place of an entry in the text of a file, from its name to the end of its last indented line. */
+    private record Span(String name, int from, int to) {}
+
+    private static List<Span> spans(String file) {
+        List<Span> spans = new ArrayList<>();
+        Span open = null;
+        int end = 0;
+        for (String line : BEHIND_LINE.split(file, -1)) {
+            end += line.length();
+            if (line.isBlank() || line.stripLeading().startsWith("#")) {
+                continue;
+            }
+            Matcher first = FIRST_LINE.matcher(line);
+            if (first.lookingAt()) {
+                open = new Span(first.group(1), end - line.length(), end);
+                spans.add(open);
+            } else if (open != null && Character.isWhitespace(line.charAt(0))) {
+                spans.set(spans.size() - 1, new Span(open.name, open.from, end));
+            } else {
+                open = null;
+            }
+        }
+        return spans;
+    }
+
     /** The entries of a file as they are written, by name. */
     static Map<String, String> entries(String file) {
-        Map<String, String> entries = new LinkedHashMap<>();
-        Matcher found = ENTRY.matcher(file);
-        while (found.find()) {
-            entries.merge(found.group(1), found.group(), (first, second) -> first + "\n" + second);
-        }
-        return entries;
+        return spans(file).stream()
+                .collect(Collectors.groupingBy(
+                        Span::name,
+                        LinkedHashMap::new,
+                        Collectors.mapping(span -> file.substring(span.from, span.to), Collectors.joining("\n"))));
     }
 
     /** The text of a file without the entries of that name. */
     static String without(String file, String name) {
-        return ENTRY.matcher(file)
-                .replaceAll(found -> found.group(1).equals(name) ? "" : Matcher.quoteReplacement(found.group()));
+        StringBuilder rest = new StringBuilder();
+        int kept = 0;
+        for (Span span : spans(file)) {
+            if (span.name.equals(name)) {
+                rest.append(file, kept, span.from);
+                kept = span.to;
+            }
+        }
+        return rest.append(file, kept, file.length()).toString();
     }
 
     /** The good entries of a file. The log names the others. */
     static List<Entry> parse(String file) {
+        return parse(file, reason -> LOG.error("{}", reason));
+    }
+
+    /** The good entries of a file. {@code leftOut} gets a sentence for each other one. */
+    static List<Entry> parse(String file, Consumer<String> leftOut) {
         List<Entry> good = new ArrayList<>();
         entries(file).forEach((name, text) -> {
             try {
                 good.add(parse(name, text));
             } catch (IllegalArgumentException e) {
-                LOG.error("auth.tokens_file: token '{}' is left out: {}", Problem.quote(name), e.getMessage());
+                leftOut.accept("auth.tokens_file: token '" + Problem.quote(name) + "' is left out: " + e.getMessage());
             }
         });
         return good;
@@ -140,12 +177,12 @@ final class Tokens {
             throw new IllegalArgumentException("has no fields; allowed are " + String.join(", ", FIELDS));
         }
         for (Object field : fields.keySet()) {
-            if (!FIELDS.contains(String.valueOf(field))) {
+            if (!FIELDS.contains(plain(field))) {
                 throw new IllegalArgumentException(
-                        "'" + field + "' is unknown; allowed are " + String.join(", ", FIELDS));
+                        "'" + Problem.quote(plain(field)) + "' is unknown; allowed are " + String.join(", ", FIELDS));
             }
         }
-        String hash = String.valueOf(fields.get("sha256"));
+        String hash = plain(fields.get("sha256"));
         if (!hash.matches("[0-9a-f]{64}")) {
             throw new IllegalArgumentException("sha256 must be 64 hexadecimal digits in quotes");
         }
@@ -162,7 +199,12 @@ final class Tokens {
         if (!(value instanceof List<?> list)) {
             throw new IllegalArgumentException(field + " must be a list of prefixes, such as [\"orders/\"]");
         }
-        return list.stream().map(String::valueOf).toList();
+        return list.stream().map(Tokens::plain).toList();
+    }
+
+    /** A value as text. Lists and maps aren't spelled out, because with aliases they can contain themselves. */
+    private static String plain(@Nullable Object value) {
+        return value instanceof Collection || value instanceof Map ? "[…]" : String.valueOf(value);
     }
 
     private static boolean flag(Map<?, ?> fields, String field) {
@@ -178,8 +220,8 @@ final class Tokens {
             return NEVER;
         }
         try {
-            return Instant.parse(value.toString()).toEpochMilli();
-        } catch (DateTimeParseException e) {
+            return Instant.parse(plain(value)).toEpochMilli();
+        } catch (DateTimeParseException | ArithmeticException e) {
             throw new IllegalArgumentException("expires must be a time in quotes, such as \"2027-03-01T00:00:00Z\"", e);
         }
     }

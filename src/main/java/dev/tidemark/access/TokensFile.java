@@ -80,7 +80,7 @@ public final class TokensFile {
 
     private String text() {
         try {
-            return Files.exists(file) ? Files.readString(file) : "";
+            return Files.exists(file) ? ChangedText.read(file) : "";
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -10,7 +10,9 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collection;
@@ -128,8 +130,15 @@ final class TokenCommand implements Runnable {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.refused(String.valueOf(e.getMessage()));
         } catch (UncheckedIOException e) {
-            throw CommandFailure.refused(tokens + " can't be changed: " + e.getCause());
+            throw CommandFailure.refused(tokens + " can't be used: " + reason(e.getCause()));
         }
+    }
+
+    /** The message of a file system's error is only a path; its class tells what went wrong. */
+    private static String reason(@Nullable IOException failure) {
+        return failure == null || failure instanceof FileSystemException
+                ? String.valueOf(failure)
+                : String.valueOf(failure.getMessage());
     }
 
     private Path configured() {

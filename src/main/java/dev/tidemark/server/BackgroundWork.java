@@ -103,7 +103,8 @@ final class BackgroundWork implements Orphans.Ports {
             return Future.succeededFuture();
         }
         return work.get()
-                .onFailure(failure -> LOG.warn("{}: {}", failed, failure.getMessage()))
+                .onFailure(failure -> LOG.warn(
+                        "{}: {}", failed, failure.getMessage() == null ? failure.toString() : failure.getMessage()))
                 .transform(done -> {
                     if (pauseMs <= BEAT_MS_MAX) {
                         Beats.next(vertx.getOrCreateContext(), pauseMs, () -> every(pauseMs, failed, work));

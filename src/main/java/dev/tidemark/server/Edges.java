@@ -2,7 +2,7 @@ package dev.tidemark.server;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.tidemark.access.AccessControl;
-import dev.tidemark.access.ChangedFile;
+import dev.tidemark.access.ChangedText;
 import dev.tidemark.access.JwtOptions;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ClientLimits;
@@ -30,10 +30,12 @@ import java.lang.management.ManagementFactory;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
@@ -70,6 +72,8 @@ public final class Edges {
     /** Pause between two calls of {@link #lookAtFiles}. */
     static final long FILES_LOOK_MS = 1_000;
 
+    private static final String OLD_CERTIFICATE = "the old certificate stays in force";
+
     private static final int FREE_PORT_TRIES = 100;
     /** Time for which a node that stops keeps idle connections, so that their next answers can say that they are the last. */
     private static final long NODE_PART_MS = 1_000;
@@ -86,7 +90,9 @@ public final class Edges {
     private final Configuration configuration;
     private final AccessControl access;
     private final Clock clock;
-    private final List<ChangedFile> certificates;
+    private final List<ChangedText> certificates;
+    /** The reason why the certificates on disk aren't in force; empty if they are. */
+    private volatile String notRenewed = "";
 
     private final ConnectionMemory waiting;
     private final ConnectionMemory events;
@@ -110,25 +116,35 @@ public final class Edges {
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,
                         ConfigurationKey.HTTP_TLS_KEY,
                         ConfigurationKey.HTTP_TLS_CLIENT_CA)
-                .map(key -> new ChangedFile(configuration.fileOrNull(key)))
+                .map(key -> ChangedText.ofFile(key.name(), configuration.fileOrNull(key), OLD_CERTIFICATE))
                 .toList();
     }
 
-    /** Reads the files of tokens and keys, and checks those of TLS. Blocks. */
+    /** Reads tokens and keys, and checks those of TLS. Blocks. */
     static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
         checkTls(vertx, configuration);
-        Path keys = configuration.fileOrNull(ConfigurationKey.AUTH_JWT_JWKS);
-        Path file = keys == null ? configuration.fileOrNull(ConfigurationKey.AUTH_JWT_KEY) : keys;
+        if (configuration.start().isShard() && !configuration.isOpen()) {
+            // The node checks the tokens of clients. A shard's start must not wait for an issuer.
+            return AccessControl.closed(vertx, clock);
+        }
+        URI keys = configuration.jwtKeys();
         int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
-        JwtOptions jwt = file == null
+        JwtOptions jwt = keys == null
                 ? null
                 : new JwtOptions(
-                        file,
+                        keys,
                         configuration.textOrNull(ConfigurationKey.AUTH_JWT_ISSUER),
                         configuration.textOrNull(ConfigurationKey.AUTH_JWT_AUDIENCE),
                         leewaySeconds,
-                        configuration.get(ConfigurationKey.AUTH_JWT_CLAIM));
+                        configuration.get(ConfigurationKey.AUTH_JWT_CLAIM),
+                        Objects.requireNonNullElse(
+                                configuration.textOrNull(ConfigurationKey.AUTH_JWT_SCOPE_PREFIX), ""));
         return new AccessControl(configuration.fileOrNull(ConfigurationKey.AUTH_TOKENS_FILE), jwt, vertx, clock);
+    }
+
+    /** See {@link AccessControl#warnings}. */
+    List<String> warnings() {
+        return access.warnings();
     }
 
     /** The port that the edges listen on; 0 before that. */
@@ -329,15 +345,23 @@ public final class Edges {
     void lookAtFiles() {
         access.look();
         boolean changed = false;
-        for (ChangedFile file : certificates) {
+        for (ChangedText file : certificates) {
             changed |= file.ifChanged(text -> {});
         }
         if (changed) {
             Future.succeededFuture()
                     .compose(begun -> renewCertificates())
-                    .onSuccess(renewed -> LOG.info("http.tls: new connections get the certificate that is on disk now"))
-                    .onFailure(failure -> LOG.error("the old certificate stays: {}", failure.getMessage()));
+                    .onSuccess(renewed -> {
+                        notRenewed = "";
+                        LOG.info("http.tls: new connections get the certificate that is on disk now");
+                    })
+                    .onFailure(failure -> {
+                        notRenewed = failure.getMessage() + "; " + OLD_CERTIFICATE;
+                        LOG.error("{}", notRenewed);
+                    });
         }
+        access.reportCertificates(Stream.concat(certificates.stream().map(ChangedText::trouble), Stream.of(notRenewed))
+                .toList());
     }
 
     private Future<?> renewCertificates() {

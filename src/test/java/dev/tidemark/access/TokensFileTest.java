@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +55,31 @@ class TokensFileTest {
         assertFalse(first.equals(second));
         assertThrows(IllegalArgumentException.class, () -> tokens.create("first", RIGHTS, Tokens.NEVER));
         assertThrows(IllegalArgumentException.class, () -> tokens.create("a b", RIGHTS, Tokens.NEVER));
+    }
+
+    @Test
+    void revokingRemovesOneEntryWhateverStandsAroundIt() {
+        for (int seed = 0; seed < 50; seed++) {
+            Random random = new Random(seed);
+            String end = random.nextBoolean() ? "\n" : "\r\n";
+            int linesMax = seed == 0 ? 10_000 : 4;
+            List<String> filler = List.of("", "  ", "# a: b", "\t# c");
+            StringBuilder file = new StringBuilder();
+            List<Tokens.Entry> entries = new ArrayList<>();
+            for (String name : List.of("a", "b", "c")) {
+                List<String> prefixes = IntStream.range(0, 1 + random.nextInt(linesMax))
+                        .mapToObj(i -> "p" + i)
+                        .toList();
+                entries.add(new Tokens.Entry(
+                        name, Tokens.hash(name), new Rights(prefixes, List.of(), false, false), Tokens.NEVER));
+                file.append(name + ":" + end + "  sha256: '" + Tokens.hash(name) + "'" + end + "  read:" + end);
+                prefixes.forEach(prefix -> file.append(filler.get(random.nextInt(3)) + end + "  - " + prefix + end));
+                file.append((filler.get(random.nextInt(4)) + end).repeat(random.nextInt(linesMax)));
+            }
+            assertEquals(entries, Tokens.parse(file.toString()), "seed " + seed);
+            String revoked = entries.remove(random.nextInt(3)).name();
+            assertEquals(entries, Tokens.parse(Tokens.without(file.toString(), revoked)), "seed " + seed);
+        }
     }
 
     @ParameterizedTest

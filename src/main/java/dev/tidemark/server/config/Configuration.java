@@ -207,8 +207,8 @@ public record Configuration(
                 && !isSet(values, ConfigurationKey.AUTH_JWT_KEY);
     }
 
-    private static boolean isSet(Map<ConfigurationKey<?>, Object> values, ConfigurationKey<Path> key) {
-        return !NO_FILE.equals(values.get(key));
+    private static boolean isSet(Map<ConfigurationKey<?>, Object> values, ConfigurationKey<?> key) {
+        return !"none".equals(String.valueOf(values.get(key)));
     }
 
     /** True if everybody who reaches the port may do everything, because clients have no way to show who they are. */
@@ -220,6 +220,16 @@ public record Configuration(
     public @Nullable Path fileOrNull(ConfigurationKey<Path> key) {
         Path file = get(key);
         return file.equals(NO_FILE) ? null : file;
+    }
+
+    /** The file or URL of the keys that check JSON Web Tokens; null if there is none. */
+    public @Nullable URI jwtKeys() {
+        String set = textOrNull(ConfigurationKey.AUTH_JWT_JWKS);
+        if (set != null) {
+            return ValueForm.isUrl(set) ? URI.create(set) : Path.of(set).toUri();
+        }
+        Path key = fileOrNull(ConfigurationKey.AUTH_JWT_KEY);
+        return key == null ? null : key.toUri();
     }
 
     /** The text of a key; null if it is {@code none}. */

@@ -83,8 +83,8 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
 
     /** File with tokens and their rights; {@code none} for no tokens. Read again when it changes. */
     public static final ConfigurationKey<Path> AUTH_TOKENS_FILE = key("auth.tokens_file", ValueForm.path(), "none");
-    /** Key set (JWKS) that checks JSON Web Tokens; {@code none} for none. Read again when it changes. */
-    public static final ConfigurationKey<Path> AUTH_JWT_JWKS = key("auth.jwt.jwks", ValueForm.path(), "none");
+    /** File or URL of the key set (JWKS) that checks JSON Web Tokens; {@code none} for none. Read again when it changes. */
+    public static final ConfigurationKey<String> AUTH_JWT_JWKS = key("auth.jwt.jwks", ValueForm.pathOrUrl(), "none");
     /** Public key in PEM form that checks JSON Web Tokens, in place of a key set. */
     public static final ConfigurationKey<Path> AUTH_JWT_KEY = key("auth.jwt.key", ValueForm.path(), "none");
     /** Issuer that a JSON Web Token must have; {@code none} if any will do. */
@@ -96,9 +96,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Difference between the issuer's clock and ours that is tolerated. */
     public static final ConfigurationKey<Long> AUTH_JWT_LEEWAY =
             key("auth.jwt.leeway", ValueForm.duration("0s", "1h"), "30s");
-    /** Claim of a JSON Web Token that holds the rights. */
+    /** Claim of a JSON Web Token that holds the rights, or a path to it with dots. */
     public static final ConfigurationKey<String> AUTH_JWT_CLAIM =
             key("auth.jwt.claim", ValueForm.text("\\S{1,500}", "a word without spaces"), "tidemark");
+    /** Text that stands before each scope that is meant for this server; {@code none} for no text. */
+    public static final ConfigurationKey<String> AUTH_JWT_SCOPE_PREFIX =
+            key("auth.jwt.scope_prefix", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
 
     /** URL of the Redis to use; {@code none} for our own child process in the data directory. */
     public static final ConfigurationKey<String> REDIS_URL = key(

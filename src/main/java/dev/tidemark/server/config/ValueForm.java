@@ -3,6 +3,8 @@ package dev.tidemark.server.config;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import java.math.BigDecimal;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
@@ -185,6 +187,29 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
                 throw wrong(text, "isn't a path: " + e.getReason());
             }
         });
+    }
+
+    /** A path, or the URL of something to download. Errors never quote a URL, because it may hold a secret. */
+    static ValueForm<String> pathOrUrl() {
+        String allowed = "a path, or https://HOST/PATH or http://HOST/PATH without user and password";
+        return new ValueForm<>(allowed, text -> {
+            if (!isUrl(text)) {
+                return path().reader.apply(text).toString();
+            }
+            try {
+                URI url = new URI(text);
+                if (url.getHost() != null && url.getUserInfo() == null && url.getPort() <= 65_535) {
+                    return text;
+                }
+            } catch (URISyntaxException e) {
+                // The message below says what is allowed.
+            }
+            throw new IllegalArgumentException("this URL can't be used; allowed is " + allowed);
+        });
+    }
+
+    static boolean isUrl(String text) {
+        return text.matches("(?is)https?://.*");
     }
 
     /** The number in front of a unit. */

@@ -1,0 +1,105 @@
+package dev.tidemark.access;
+
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The text of a file or a URL, which is taken again when it has changed. One thread at a time. */
+public final class ChangedText {
+    private static final Logger LOG = LoggerFactory.getLogger(ChangedText.class);
+    private static final int FILE_MIB_MAX = 64;
+
+    /** The place of a text. */
+    interface Source {
+        /** The text as it is now; null if there is no news. May block. */
+        @Nullable
+        String read() throws IOException;
+    }
+
+    private final String name;
+    private final String kept;
+    private final Source source;
+    /** Hash of the text that was taken last. */
+    private String taken = "";
+
+    /** Read by any thread. */
+    private volatile String trouble = "";
+
+    /**
+     * @param name setting and place, for messages
+     * @param kept says what stays in force after a failure
+     */
+    ChangedText(String name, String kept, Source source) {
+        this.name = name;
+        this.kept = kept;
+        this.source = source;
+    }
+
+    /**
+     * The text of the file that a setting names.
+     *
+     * @param file null for none, which never changes
+     * @param kept says what stays in force after a failure
+     */
+    public static ChangedText ofFile(String setting, @Nullable Path file, String kept) {
+        return new ChangedText(setting + ": " + file, kept, () -> file == null ? null : read(file));
+    }
+
+    /** Reads a file. The message of a failure is the reason, without the file's name. */
+    static String read(Path file) throws IOException {
+        try {
+            if (Files.size(file) > (long) FILE_MIB_MAX << 20) {
+                throw new IOException("it is too large; allowed are " + FILE_MIB_MAX + " MiB");
+            }
+            return Files.readString(file);
+        } catch (NoSuchFileException e) {
+            throw new IOException("there is no such file", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("permission denied", e);
+        } catch (CharacterCodingException e) {
+            throw new IOException("it isn't valid UTF-8", e);
+        }
+    }
+
+    /**
+     * Hands on the text if it isn't the one that was taken before. After a failure, the earlier text stays in force.
+     *
+     * @return true if the text was taken
+     */
+    public synchronized boolean ifChanged(Consumer<String> then) {
+        try {
+            String text = source.read();
+            if (text == null) {
+                return false;
+            }
+            String hash = Tokens.hash(text);
+            boolean changed = !hash.equals(taken);
+            if (changed) {
+                then.accept(text);
+                taken = hash;
+            }
+            trouble = "";
+            return changed;
+        } catch (IOException | RuntimeException e) {
+            String now = name + " can't be used: " + (e.getMessage() == null ? e : e.getMessage())
+                    + (taken.isEmpty() ? "" : "; " + kept);
+            if (!now.equals(trouble)) {
+                LOG.error("{}", now);
+            }
+            trouble = now;
+            return false;
+        }
+    }
+
+    /** The reason why the last look failed, as a sentence; empty if it didn't. Any thread. */
+    public String trouble() {
+        return trouble;
+    }
+}

@@ -1,0 +1,81 @@
+package dev.tidemark.access;
+
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads rights from the claims of a JSON Web Token. These forms mean the same:
+ *
+ * <pre>
+ * {"read": ["orders/"], "metrics": true}     an object, or a text that holds one
+ * ["read:orders/", "metrics"]                a list of scopes
+ * "read:orders/ metrics"                     scopes with spaces between them
+ * </pre>
+ *
+ * Other scopes are passed over, because a token may be meant for other services, too.
+ */
+final class ClaimedRights {
+    private ClaimedRights() {}
+
+    /** The rights in a token's claims; null if the claim is missing, or has no scope for us. */
+    static @Nullable Rights of(JsonObject claims, String path, String scopePrefix) {
+        Object claim = find(claims, path);
+        if (claim instanceof String text) {
+            return text.stripLeading().startsWith("{") ? ofJson(text) : ofScopes(List.of(text.split(" ")), scopePrefix);
+        }
+        return claim instanceof JsonObject object ? ofObject(object) : ofScopes(texts(claim), scopePrefix);
+    }
+
+    /** Follows a path. Names may have dots of their own, as URLs do, so the whole name is tried first. */
+    private static @Nullable Object find(JsonObject in, String path) {
+        Object found = in.getValue(path);
+        for (int dot = path.indexOf('.'); found == null && dot >= 0; dot = path.indexOf('.', dot + 1)) {
+            if (in.getValue(path.substring(0, dot)) instanceof JsonObject inner) {
+                found = find(inner, path.substring(dot + 1));
+            }
+        }
+        return found;
+    }
+
+    private static @Nullable Rights ofJson(String text) {
+        try {
+            return ofObject(new JsonObject(text));
+        } catch (DecodeException e) {
+            return null;
+        }
+    }
+
+    private static Rights ofObject(JsonObject rights) {
+        return new Rights(
+                texts(rights.getValue("read")),
+                texts(rights.getValue("write")),
+                Boolean.TRUE.equals(rights.getValue("admin")),
+                Boolean.TRUE.equals(rights.getValue("metrics")));
+    }
+
+    private static @Nullable Rights ofScopes(List<String> all, String prefix) {
+        List<String> ours = behind(prefix, all);
+        Rights rights = new Rights(
+                behind("read:", ours), behind("write:", ours), ours.contains("admin"), ours.contains("metrics"));
+        return rights.equals(Rights.NONE) ? null : rights;
+    }
+
+    private static List<String> behind(String prefix, List<String> scopes) {
+        return scopes.stream()
+                .filter(scope -> scope.startsWith(prefix))
+                .map(scope -> scope.substring(prefix.length()))
+                .toList();
+    }
+
+    private static List<String> texts(@Nullable Object value) {
+        return value instanceof JsonArray list
+                ? list.stream()
+                        .filter(String.class::isInstance)
+                        .map(String.class::cast)
+                        .toList()
+                : List.of();
+    }
+}

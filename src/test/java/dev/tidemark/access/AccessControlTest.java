@@ -1,0 +1,159 @@
+package dev.tidemark.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.json.JsonObject;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tokens and keys that change, or can't be read, while the server runs. */
+class AccessControlTest {
+    private static final Issuer OLD = Issuer.of("old", "EC", 256);
+    private static final Issuer NEW = Issuer.of("new", "EC", 256);
+    private static final JsonObject CLAIMS = JsonObject.of("scope", "read:");
+
+    private final Vertx vertx = Vertx.vertx();
+    private final AtomicInteger downloads = new AtomicInteger();
+    private volatile Consumer<HttpServerResponse> answer = response -> response.end(Issuer.set(OLD.jwk()));
+    private volatile long seconds;
+
+    private final Clock clock = new Clock() {
+        @Override
+        public long wallMs() {
+            return TimeUnit.SECONDS.toMillis(seconds);
+        }
+
+        @Override
+        public long monotonicNs() {
+            return TimeUnit.SECONDS.toNanos(seconds);
+        }
+    };
+
+    @AfterEach
+    void close() {
+        vertx.close().await();
+    }
+
+    private AccessControl withIssuer() {
+        HttpServer issuer = vertx.createHttpServer()
+                .requestHandler(request -> {
+                    Consumer<HttpServerResponse> now = answer;
+                    downloads.incrementAndGet();
+                    now.accept(request.response());
+                })
+                .listen(0, "127.0.0.1")
+                .await();
+        URI url = URI.create("http://127.0.0.1:" + issuer.actualPort() + "/certs?key=hunter2");
+        return new AccessControl(null, new JwtOptions(url, null, null, 0, "scope", ""), vertx, clock);
+    }
+
+    private void pass(int more) {
+        seconds = seconds + more;
+    }
+
+    private static void lookUntil(AccessControl access, Callable<Boolean> reached) {
+        Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> {
+            access.look();
+            return reached.call();
+        });
+    }
+
+    @Test
+    void anUnknownKeyIsFetchedSoonButNotForEachToken() throws Exception {
+        AccessControl access = withIssuer();
+        Caller before = access.caller(OLD.token("ES256", CLAIMS));
+        assertTrue(before.isKnown());
+        answer = response -> response.end(Issuer.set(NEW.jwk()));
+        String token = NEW.token("ES256", CLAIMS);
+        for (int i = 1; i < KeySetDownload.PAUSE_SECONDS_MIN; i++) {
+            pass(1);
+            Problem refused = assertThrows(Problem.class, access.caller(token)::mustBeKnown);
+            assertTrue(refused.getMessage().contains("none for its kid"), refused.getMessage());
+            access.look();
+        }
+        pass(1);
+        lookUntil(access, () -> access.caller(token).isKnown());
+        assertEquals(2, downloads.get());
+        assertFalse(before.isKnown());
+        assertEquals(List.of(), access.warnings());
+    }
+
+    @Test
+    void aWithdrawnKeyEndsWithoutAnybodyAskingForANewOne() throws Exception {
+        AccessControl access = withIssuer();
+        Caller caller = access.caller(OLD.token("ES256", CLAIMS));
+        answer = response -> response.end(Issuer.set());
+        pass(KeySetDownload.REFRESH_SECONDS);
+        lookUntil(access, () -> !caller.isKnown());
+        assertEquals(
+                List.of("auth.jwt: there is no usable key, so every JSON Web Token is refused"), access.warnings());
+    }
+
+    @Test
+    void whileTheIssuerFailsTheOldKeysStayAndHealthSaysSo() throws Exception {
+        AccessControl access = withIssuer();
+        Caller caller = access.caller(OLD.token("ES256", CLAIMS));
+        answer = response -> response.setStatusCode(503).end();
+        pass(KeySetDownload.REFRESH_SECONDS);
+        lookUntil(
+                access,
+                () -> access.warnings()
+                        .toString()
+                        .contains("/certs can't be used: the answer has status 503; the old keys are still valid"));
+
+        answer = response -> response.setChunked(true).write(" ".repeat(2 * KeySetDownload.BYTES_MAX));
+        pass(KeySetDownload.PAUSE_SECONDS_MIN);
+        lookUntil(access, () -> access.warnings().toString().contains("too large; allowed is 1 MiB"));
+
+        answer = response -> response.setChunked(true).write("{");
+        pass(KeySetDownload.PAUSE_SECONDS_MIN);
+        lookUntil(access, () -> downloads.get() == 4);
+        pass(KeySetDownload.TIMEOUT_SECONDS);
+        access.look();
+        assertTrue(access.warnings().toString().contains("no whole answer within 10 s"));
+        assertTrue(caller.isKnown());
+
+        answer = response -> response.end(Issuer.set(OLD.jwk()));
+        lookUntil(access, () -> access.warnings().isEmpty());
+    }
+
+    @Test
+    void tokensThatCannotBeReadAreNamedWithTheReason(@TempDir Path dir) throws Exception {
+        Path file = dir.resolve("tokens.yaml");
+        String token = new TokensFile(file).create("a", Rights.ALL, Tokens.NEVER);
+        AccessControl access = new AccessControl(file, null, vertx, clock);
+        Files.write(file, new byte[] {'#', (byte) 0xff});
+        access.look();
+        assertTrue(access.caller(token).isKnown());
+        assertEquals(
+                List.of("auth.tokens_file: " + file
+                        + " can't be used: it isn't valid UTF-8; the old tokens are still valid, also revoked ones"),
+                access.warnings());
+
+        Files.writeString(file, "b: {sha256: &self [[*self]]}\n" + "# left\n".repeat(20_000));
+        access.look();
+        assertFalse(access.caller(token).isKnown());
+        assertEquals(
+                List.of("auth.tokens_file: token 'b' is left out: sha256 must be 64 hexadecimal digits in quotes"),
+                access.warnings());
+    }
+}
