@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
@@ -44,7 +45,7 @@ public final class ClusterIdentity {
     public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
         this.store = store;
         this.node = node;
-        for (ObjectStore.Stored object : store.list(FOLDER, "", Integer.MAX_VALUE)) {
+        for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
             JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                     .toJsonObject();
             claims.put(

@@ -30,8 +30,6 @@ final class HostedShards {
     private static final long FLUSHED_MS = 5_000;
     /** Pause after a preparation that failed. */
     private static final long PREPARE_AGAIN_MS = 1_000;
-    /** Time after which a start or stop counts as stuck. Long enough for the start of a shard with thousands of streams. */
-    private static final long STUCK_MS = 300_000;
 
     private final ShardHost host;
     private final EventLoop loop;
@@ -69,14 +67,15 @@ final class HostedShards {
         STOPPING
     }
 
-    private record Hosted(long epoch, Stage stage, long sinceMs) {}
+    /** @param sinceMs time at which the stage began, or made its last progress */
+    private record Hosted(long epoch, Stage stage, long progress, long sinceMs) {}
 
     private long nowMs() {
         return clock.monotonicNs() / 1_000_000;
     }
 
     private void enter(int shard, long epoch, Stage stage) {
-        shards.put(shard, new Hosted(epoch, stage, nowMs()));
+        shards.put(shard, new Hosted(epoch, stage, 0, nowMs()));
     }
 
     boolean has(int shard) {
@@ -90,6 +89,13 @@ final class HostedShards {
     /** True if no server starts or stops. */
     boolean isCalm() {
         return shards.values().stream().allMatch(hosted -> hosted.stage == Stage.SERVING);
+    }
+
+    /** Number of servers that start and aren't stuck. */
+    long starting() {
+        return shards.values().stream()
+                .filter(hosted -> hosted.stage == Stage.STARTING && nowMs() - hosted.sinceMs < ShardHost.STUCK_MS)
+                .count();
     }
 
     boolean failedLately() {
@@ -109,9 +115,12 @@ final class HostedShards {
 
     /** Shards that start or stop, with their epochs, unless they are stuck. */
     SortedMap<Integer, Long> changing() {
+        shards.replaceAll((shard, hosted) -> hosted.stage == Stage.STARTING && host.progress(shard) != hosted.progress
+                ? new Hosted(hosted.epoch, hosted.stage, host.progress(shard), nowMs())
+                : hosted);
         SortedMap<Integer, Long> changing = new TreeMap<>();
         shards.forEach((shard, hosted) -> {
-            if (hosted.stage != Stage.SERVING && nowMs() - hosted.sinceMs < STUCK_MS) {
+            if (hosted.stage != Stage.SERVING && nowMs() - hosted.sinceMs < ShardHost.STUCK_MS) {
                 changing.put(shard, hosted.epoch);
             }
         });
@@ -179,11 +188,11 @@ final class HostedShards {
     }
 
     /** Starts a shard's server; see {@link #canStart}. */
-    void start(int shard, long epoch) {
+    void start(int shard, long epoch, boolean doubted) {
         startedEpochs.put(shard, epoch);
         enter(shard, epoch, Stage.STARTING);
         LOG.info("starting shard {} under epoch {}", shard, epoch);
-        host.start(shard, epoch)
+        host.start(shard, epoch, doubted)
                 .onComplete(done -> loop.post(() -> {
                     if (done.succeeded()) {
                         enter(shard, epoch, Stage.SERVING);

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes of the cluster, and which of them live. A node lives if its line in the table changes. It is dead if its line hasn't changed for
- * a while, or sooner if its server refuses connections. A node that was never seen alive is neither.
+ * a while, or sooner if its server refuses connections. A node that was never seen alive is neither. A slow node gets more time: see
+ * {@link Pauses}.
  *
  * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't answer this node. So nobody is dead because
  * Redis was away, or because this process was paused. Owned by the node's event loop.
@@ -24,11 +25,16 @@ final class Members {
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;
 
+    /** A node learns something from the answer to one heartbeat, and tells it with the next. */
+    private static final int LINES_TO_TELL = 2;
+
     private final String me;
     private final long deadAfterMs;
     private final SortedMap<String, Seen> nodes = new TreeMap<>();
     private long watchedMs;
     private long newsMs;
+    private boolean joined;
+    private long wentBackMs = Long.MIN_VALUE / 2;
     private long heardMs = Long.MIN_VALUE / 2;
 
     Members(String me, long deadAfterMs) {
@@ -37,21 +43,36 @@ final class Members {
     }
 
     /** A line, and what is known of its node since it was written. */
-    private static final class Seen {
+    private final class Seen {
         private final String text;
         private final NodeLine line;
         private final long sinceMs;
         /** True if an older line of the node was seen before. */
         private final boolean moves;
+        /** True if Redis came back with this line, which is older than the one before. */
+        private final boolean old;
 
+        /** Number of further lines until a node that was here before us has told all that it knows. */
+        private final int unheard;
+
+        private final Pauses pauses;
+
+        private boolean missing;
         private long refusedMs = Long.MAX_VALUE;
         private boolean refusedTwice;
 
-        Seen(String text, NodeLine line, long sinceMs, boolean moves) {
+        Seen(String text, NodeLine line, @Nullable Seen before) {
             this.text = text;
             this.line = line;
-            this.sinceMs = sinceMs;
-            this.moves = moves;
+            sinceMs = watchedMs;
+            moves = before != null;
+            // An ordinary failover may cost one heartbeat, because heartbeats don't wait for a replica.
+            old = before != null && NodeLine.beat(text) < NodeLine.beat(before.text) - 1;
+            unheard = before == null ? (joined ? 0 : LINES_TO_TELL) : Math.max(0, before.unheard - 1);
+            pauses = before == null ? new Pauses(deadAfterMs) : before.pauses;
+            if (before != null) {
+                pauses.ended(sinceMs - before.sinceMs, sinceMs);
+            }
         }
     }
 
@@ -65,10 +86,26 @@ final class Members {
             if (before == null || !before.text.equals(text)) {
                 NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
                 newsMs = same == null ? watchedMs : newsMs;
-                nodes.put(node, new Seen(text, same == null ? NodeLine.of(text) : same, watchedMs, before != null));
+                Seen seen = new Seen(text, same == null ? NodeLine.of(text) : same, before);
+                wentBackMs = seen.old ? watchedMs : wentBackMs;
+                nodes.put(node, seen);
+            }
+        });
+        nodes.forEach((node, seen) -> {
+            // A node closes its line before it removes it.
+            if (!lines.containsKey(node) && !seen.missing && seen.line.accepting() && !isDead(node)) {
+                seen.missing = true;
+                wentBackMs = watchedMs;
             }
         });
         nodes.keySet().removeIf(node -> !lines.containsKey(node) && isDead(node));
+        joined = true;
+    }
+
+    /** True once the nodes that were here before this one have told what they know, or are dead. */
+    boolean areHeard() {
+        return nodes.entrySet().stream()
+                .allMatch(node -> node.getValue().unheard == 0 || node.getKey().equals(me) || isDead(node.getKey()));
     }
 
     /** Time that has passed while Redis answered. */
@@ -85,7 +122,7 @@ final class Members {
         Seen seen = nodes.get(node);
         return !node.equals(me)
                 && (seen == null
-                        || silentMs(seen) >= deadAfterMs
+                        || silentMs(seen) >= seen.pauses.patienceMs(watchedMs)
                         || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
     }
 
@@ -93,6 +130,25 @@ final class Members {
     boolean isLiving(String node) {
         Seen seen = nodes.get(node);
         return node.equals(me) || (seen != null && seen.moves && silentMs(seen) < deadAfterMs / 2 && !isDead(node));
+    }
+
+    /** Time for which others wait longer for a node, because it is slow; 0 for most nodes. */
+    long graceMs(String node) {
+        Seen seen = nodes.get(node);
+        return seen == null ? 0 : seen.pauses.patienceMs(watchedMs) - deadAfterMs;
+    }
+
+    /** True if a node is writing heartbeats just now. */
+    boolean isBeating(String node) {
+        Seen seen = nodes.get(node);
+        return node.equals(me)
+                || (seen != null && seen.moves && !seen.old && !seen.missing && silentMs(seen) < ASKED_MS);
+    }
+
+    /** True if the table has lost lines, and a node hasn't lived for {@code ms} since then. */
+    boolean wentBackWithin(String node, long ms) {
+        Seen seen = nodes.get(node);
+        return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
     }
 
     /** The last line of a node; null if there is none. */

@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.http.ShardMap;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.ClusterTable.Owner;
@@ -42,6 +43,8 @@ public final class Node implements ShardMap {
     private static final long LEAVING_MS = 15_000;
     /** Time in which only the node whose turn it is takes a shard without an owner. */
     private static final long TURN_MS = 1_000;
+    /** Number of starts beside which a node takes no further shard. More would only slow down all of them, and its clients. */
+    private static final int STARTS_MAX = 4;
 
     /**
      * Settings of a node.
@@ -61,6 +64,7 @@ public final class Node implements ShardMap {
     private final Clock clock;
     private final Members members;
     private final Owners owners;
+    private final Doubts doubts;
     private final HostedShards hosted;
     private final ShardHost host;
     final Fitness fitness = new Fitness();
@@ -94,8 +98,9 @@ public final class Node implements ShardMap {
         this.clock = clock;
         members = new Members(id, options.deadAfterMs());
         owners = new Owners(options.shards(), members);
+        doubts = new Doubts(members, owners);
         hosted = new HostedShards(host, loop, clock, this::changed, this::publish);
-        picture = new Picture(List.of(), Set.of(), Set.of());
+        picture = Picture.EMPTY;
     }
 
     /** A new id for a process: {@code cluster.node} and a random end. So a restarted process is a new node. */
@@ -183,7 +188,7 @@ public final class Node implements ShardMap {
 
     /** True if news are to be expected. A shard that is prepared here may be given at any moment, and has no server until we hear of that. */
     private boolean isMoving() {
-        return picture.urls.contains("")
+        return picture.hasUnserved()
                 || (offer != null && members.calmForMs() < BEAT_MS)
                 || !hosted.prepared().isEmpty();
     }
@@ -197,7 +202,9 @@ public final class Node implements ShardMap {
                 hosted.changing(),
                 hosted.prepared(),
                 offer,
-                fitness.isFit());
+                fitness.isFit(),
+                StoredFormat.NEWEST,
+                doubts.own());
     }
 
     /** True if this node is unfit, and a fit one can have its shards. If all are unfit, they go on as usual. */
@@ -260,6 +267,7 @@ public final class Node implements ShardMap {
 
     private void decide() {
         owners.look();
+        doubts.look();
         stopLost();
         if (leaving) {
             passOnGiven();
@@ -297,8 +305,7 @@ public final class Node implements ShardMap {
             if (isMine(shard)
                     && !taking.contains(shard)
                     && hosted.canStart(shard, owners.of(shard).epoch())) {
-
-                hosted.start(shard, owners.of(shard).epoch());
+                hosted.start(shard, owners.of(shard).epoch(), doubts.has(shard));
             }
         }
     }
@@ -331,6 +338,11 @@ public final class Node implements ShardMap {
         Map<Integer, String> turns = owners.placement().deal(ownerless);
         boolean late = false;
         for (int shard : ownerless) {
+            // A shard that never had an owner is empty: it starts quickly, and has lost nothing.
+            if (owners.of(shard).epoch() > 0
+                    && (hosted.starting() + taking.size() >= STARTS_MAX || !members.areHeard())) {
+                continue;
+            }
             boolean ours = id.equals(turns.get(shard));
             if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
                 late |= !ours;
@@ -347,7 +359,7 @@ public final class Node implements ShardMap {
                         taking.remove(shard);
                         long epoch = owners.of(shard).epoch();
                         if (done.succeeded() && isMine(shard) && hosted.canStart(shard, epoch) && !leaving) {
-                            hosted.start(shard, epoch);
+                            hosted.start(shard, epoch, doubts.has(shard));
                             changed();
                         }
                     }));
@@ -421,18 +433,13 @@ public final class Node implements ShardMap {
 
     // ---- for fronts
 
-    /** The servers as fronts see them. A shard that nobody serves has an empty URL. */
-    private record Picture(List<String> urls, Set<Integer> here, Set<String> living) {}
-
     private void publish() {
-        Set<Integer> here = Set.copyOf(hosted.serving().keySet());
-        String[] urls = new String[options.shards()];
-        for (int shard = 0; shard < urls.length; shard++) {
-            urls[shard] = here.contains(shard) ? options.url() : isMine(shard) ? "" : owners.url(shard);
-        }
-        Set<String> living = new HashSet<>();
-        members.present().values().forEach(line -> living.add(line.url()));
-        picture = new Picture(List.of(urls), here, living);
+        picture = Picture.of(id, options.url(), hosted.serving().keySet(), owners, members);
+    }
+
+    /** See {@link Picture#requireFormat}. */
+    public void requireFormat(int format) {
+        picture.requireFormat(format);
     }
 
     /** True from {@link #leave} on. */
@@ -442,7 +449,7 @@ public final class Node implements ShardMap {
 
     @Override
     public boolean isDead(String url) {
-        return !picture.living.contains(url);
+        return picture.isDead(url);
     }
 
     @Override
@@ -457,13 +464,12 @@ public final class Node implements ShardMap {
 
     @Override
     public @Nullable String url(int shard) {
-        List<String> urls = picture.urls;
-        return urls.isEmpty() || urls.get(shard).isEmpty() ? null : urls.get(shard);
+        return picture.url(shard);
     }
 
     @Override
     public boolean isHere(int shard) {
-        return picture.here.contains(shard);
+        return picture.here().contains(shard);
     }
 
     /** {@inheritDoc} Until the node gives another sign of life, its servers have no URL. */

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *    └ number of the heartbeat
  * </pre>
  *
- * <p>The word {@code unfit} follows if {@link Fitness} says so. Later versions may add fields at the end.
+ * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
+ * and {@code doubts=0:3,4:1} for the shards of {@link Doubts}. Later versions may add fields at the end.
  */
 record NodeLine(
         String url,
@@ -31,15 +32,17 @@ record NodeLine(
         SortedMap<Integer, Long> changing,
         SortedMap<Integer, Long> prepared,
         @Nullable Offer offer,
-        boolean fit) {
+        boolean fit,
+        int format,
+        SortedMap<Integer, Long> doubts) {
 
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
-            + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: .*)?");
+            + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE =
-            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false);
+            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false, 1, new TreeMap<>());
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -54,7 +57,9 @@ record NodeLine(
                         shards(parts.group(4)),
                         shards(parts.group(5)),
                         parts.group(6) == null ? null : new Offer(Integer.parseInt(parts.group(6)), parts.group(7)),
-                        parts.group(8) == null)
+                        parts.group(8) == null,
+                        parts.group(9) == null ? 1 : Integer.parseInt(parts.group(9)),
+                        shards(parts.group(10) == null ? "-" : parts.group(10)))
                 : UNREADABLE;
     }
 
@@ -87,7 +92,16 @@ record NodeLine(
                         text(changing),
                         text(prepared),
                         offer == null ? "-" : offer.shard + ">" + offer.target)
-                + (fit ? "" : " unfit");
+                + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts));
+    }
+
+    /** The number of a line's heartbeat; 0 if the line has none. */
+    static long beat(String text) {
+        int digits = 0;
+        while (digits < Math.min(text.length(), 18) && Character.isDigit(text.charAt(digits))) {
+            digits++;
+        }
+        return digits == 0 ? 0 : Long.parseLong(text, 0, digits, 10);
     }
 
     /** True if two lines differ in nothing but the number of the heartbeat. */

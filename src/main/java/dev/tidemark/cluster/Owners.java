@@ -36,6 +36,10 @@ final class Owners {
         private long ownerlessMs = -1;
     }
 
+    int count() {
+        return shards.size();
+    }
+
     Owner of(int shard) {
         return shards.get(shard).owner;
     }
@@ -80,7 +84,8 @@ final class Owners {
         if (line != null && line.caresFor(index, shard.owner.epoch())) {
             shard.caredForMs = nowMs;
         }
-        boolean ownerless = members.isDead(shard.owner.node()) || nowMs - shard.caredForMs > QUIET_MS;
+        boolean ownerless = members.isDead(shard.owner.node())
+                || nowMs - shard.caredForMs > QUIET_MS + members.graceMs(shard.owner.node());
         if (!ownerless) {
             shard.ownerlessMs = -1;
         } else if (shard.ownerlessMs < 0) {
@@ -131,7 +136,8 @@ final class Owners {
         return IntStream.range(0, shards.size()).noneMatch(shard -> url(shard).isEmpty());
     }
 
-    private boolean isServed(int shard) {
+    /** True if the last line of the shard's owner says that it serves the shard. */
+    boolean isServed(int shard) {
         NodeLine line = members.line(of(shard).node());
         return line != null && line.serves(shard, of(shard).epoch());
     }

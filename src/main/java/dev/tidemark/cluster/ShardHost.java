@@ -4,14 +4,24 @@ import io.vertx.core.Future;
 
 /** Starts and stops the servers of shards on this node. Event loop of the node. */
 public interface ShardHost {
+    /** Time without progress after which a start or stop counts as stuck. */
+    long STUCK_MS = 300_000;
+
     /** Folds and uploads a served shard, so that its next owner has little to read from Redis. Ends within some seconds. */
     Future<Void> flush(int shard);
 
     /** Does the slow part of a start beforehand, while another node still serves the shard. Changes nothing that others see. */
     Future<Void> prepare(int shard, long epoch);
 
-    /** Starts the shard's server under an epoch. Completes when it serves; fails if it can't, or if another node has the shard by now. */
-    Future<Void> start(int shard, long epoch);
+    /**
+     * Starts the shard's server under an epoch. Completes when it serves; fails if it can't, or if another node has the shard by now.
+     *
+     * @param doubted true if Redis may have lost events that the previous owner acknowledged
+     */
+    Future<Void> start(int shard, long epoch, boolean doubted);
+
+    /** A number that changes while the start of a shard makes progress. Asked at every heartbeat. */
+    long progress(int shard);
 
     /** True if the server of a served shard has lost Redis or the tier to another server for good. Asked at every heartbeat. */
     boolean isFenced(int shard);

@@ -1,11 +1,9 @@
 package dev.tidemark.server;
 
-import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.Node;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
-import dev.tidemark.cluster.Probe;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpOptions;
@@ -14,15 +12,13 @@ import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.EventLoop;
-import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.health.ProcessMetrics;
 import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
@@ -49,6 +45,9 @@ final class ClusterNode implements Service {
 
     private final LocalShards shards;
     private final StartSteps steps;
+    /** Brings the steps of a stop back from the heartbeat's thread. */
+    private final CallerContext callers;
+
     private final String name;
 
     private volatile int port;
@@ -62,6 +61,7 @@ final class ClusterNode implements Service {
         this.clock = clock;
         shards = new LocalShards(vertx, configuration, clock);
         steps = new StartSteps(vertx);
+        callers = CallerContext.of(vertx);
         steps.undoBy(shards::close);
 
         name = name(configuration.get(ConfigurationKey.CLUSTER_NODE));
@@ -87,12 +87,20 @@ final class ClusterNode implements Service {
 
     @Override
     public Future<Void> start() {
-        return steps.start(() -> lockData()
+        return steps.start(() -> DataLock.take(vertx, configuration, steps)
+                .map(steps.next("warming up"))
                 .compose(locked -> shards.rehearse(locked.id()))
                 .compose(steps::unlessStopping)
-                .compose(rehearsed -> loop())
+                .compose(rehearsed -> HeartbeatThread.start(vertx))
+                .onSuccess(heartbeat -> steps.undoBy(heartbeat::close))
+                .map(steps.next("joining the cluster in Redis and in the tier"))
                 .compose(this::newNode)
                 .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports))));
+    }
+
+    @Override
+    public String step() {
+        return steps.step();
     }
 
     @Override
@@ -100,27 +108,14 @@ final class ClusterNode implements Service {
         return steps.stop();
     }
 
-    private Future<DataDirectory> lockData() {
-        return vertx.executeBlocking(() -> DataDirectory.open(configuration.get(ConfigurationKey.DATA)))
-                .onSuccess(data -> steps.undoBy(() -> vertx.executeBlocking(() -> {
-                    data.close();
-                    return data;
-                })));
-    }
-
-    /** An event loop for the node. */
-    private Future<EventLoop> loop() {
-        Promise<EventLoop> loop = Promise.promise();
-        vertx.runOnContext(here -> loop.complete(new VertxLoops(vertx).loop()));
-        return loop.future();
-    }
-
-    private Future<Node> newNode(EventLoop loop) {
+    private Future<Node> newNode(HeartbeatThread heartbeat) {
         RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
         RedisSettings settings = LiveLogParts.settings(configuration, address);
         RedisSettings redis = settings.withKeys(settings.keys().inOneSlot());
         RedisClusterTable table = new RedisClusterTable(vertx, redis, clock);
         steps.undoBy(table::close);
+        RedisClusterTable beats = new RedisClusterTable(heartbeat.vertx(), redis, clock);
+        steps.undoBy(() -> callers.here(beats.close()));
 
         Node node = new Node(
                 new Node.Options(
@@ -128,10 +123,10 @@ final class ClusterNode implements Service {
                         configuration.nodeUrl().toString(),
                         configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                         configuration.get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
-                table,
-                shards,
-                Probe.tcp(vertx),
-                loop,
+                beats,
+                heartbeat.calling(shards),
+                heartbeat.probe(),
+                heartbeat.loop(),
                 clock);
         String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with " + node.shards()
                 + " shards, checksum of the secret "
@@ -202,14 +197,14 @@ final class ClusterNode implements Service {
     private Future<Void> join(Node node, Ports ports) {
         HostAndPort listen = HostAndPort.parseAuthority(configuration.get(ConfigurationKey.CLUSTER_LISTEN), -1);
         port = ports.options.port();
-        steps.undoBy(node::end);
+        steps.undoBy(() -> callers.here(node.end()));
         steps.undoBy(ports.edges::undeploy);
         boolean encrypted = configuration.nodeUrl().getScheme().equals("https");
         return open(node, ports, ports.options.forNodes(listen.host(), listen.port(), encrypted), true)
                 .compose(open -> encrypted ? watchTrust(ports.trust) : Future.succeededFuture())
                 .compose(open -> open(node, ports, ports.options, false))
                 .compose(open -> {
-                    steps.undoBy(node::leave);
+                    steps.undoBy(() -> callers.here(node.leave()));
                     node.start();
                     watchFiles(ports.edges);
                     return shardsAreServed(node, clock.monotonicNs() + SHARDS_NS);

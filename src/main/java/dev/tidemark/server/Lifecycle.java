@@ -24,9 +24,6 @@ import dev.tidemark.tier.TierOwner;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +37,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Lifecycle implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
-    private static final long LOCK_RETRY_MS = 500;
     private static final long QUIET_LOOK_MS = 10;
 
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
@@ -56,7 +52,10 @@ final class Lifecycle implements Service {
 
     private volatile int port;
     // Made by the start, or earlier by the preparation of a shard.
-    private @Nullable ShardData shardData;
+    private volatile @Nullable ShardData shardData;
+    /** True if other nodes know that Redis may have lost events of this shard. */
+    private volatile boolean doubted;
+
     private volatile @Nullable DataDirectory locked;
     private volatile @Nullable Archive archives;
     private volatile @Nullable RedisLiveLog connected;
@@ -89,16 +88,36 @@ final class Lifecycle implements Service {
         return steps.start(() -> lockData()
                 .compose(data -> configuration.start().isShard()
                         ? openShard(data)
-                        : portsAreFree()
+                        : blocking(() -> FreePorts.check(configuration))
+                                .map(steps.next("fetching the streams from the tier"))
                                 .compose(free -> TierParts.fill(vertx, configuration, data))
+                                .map(steps.next("waiting for Redis, and listing the streams on disk"))
                                 .compose(this::openBoth))
                 .compose(steps::unlessStopping)
+                .map(steps.next("starting the streams"))
                 .compose(this::run));
+    }
+
+    @Override
+    public String step() {
+        return steps.step();
     }
 
     @Override
     public Future<Void> stop() {
         return steps.stop();
+    }
+
+    /** Starts the server of a shard; see {@link dev.tidemark.cluster.ShardHost#start}. */
+    Future<Void> startShard(boolean doubted) {
+        this.doubted = doubted;
+        return start();
+    }
+
+    /** A number that changes while the start of a shard makes progress. Any thread. */
+    long progress() {
+        ShardData filling = shardData;
+        return filling == null ? 0 : 1;
     }
 
     /** Does all of a shard's start that others don't see. Neither start nor stop may begin before this has ended. */
@@ -209,44 +228,7 @@ final class Lifecycle implements Service {
         if (held != null) {
             return Future.succeededFuture(held);
         }
-        return vertx.executeBlocking(() -> DataDirectory.open(configuration.get(ConfigurationKey.DATA)))
-                .onSuccess(data -> {
-                    locked = data;
-                    steps.undoBy(() -> blocking(data::close));
-                })
-                .recover(refusal -> {
-                    boolean wait = configuration.start().standby()
-                            && !steps.areStopping()
-                            && refusal instanceof DataDirectory.Refused refused
-                            && refused.locked();
-                    if (!wait) {
-                        return Future.failedFuture(refusal);
-                    }
-                    LOG.info("standing by: {}", refusal.getMessage());
-                    return vertx.timer(LOCK_RETRY_MS).compose(later -> lockData());
-                });
-    }
-
-    /** Fails if a port is taken. Called before anything is started that would have to be stopped again. */
-    private Future<Void> portsAreFree() {
-        int resp = configuration.get(ConfigurationKey.RESP_PORT).orElse(0);
-        return portIsFree(configuration.get(ConfigurationKey.HTTP_PORT), "--port")
-                .compose(free -> portIsFree(resp, "--resp-port"));
-    }
-
-    private Future<Void> portIsFree(int wanted, String flag) {
-        String host = configuration.get(ConfigurationKey.HTTP_HOST);
-        return blocking(() -> {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.setReuseAddress(true);
-                socket.bind(new InetSocketAddress(host, wanted));
-            } catch (IOException e) {
-                throw new IllegalStateException(
-                        host + ":" + wanted + " can't be listened on (" + e.getMessage()
-                                + "); choose another port with " + flag,
-                        e);
-            }
-        });
+        return DataLock.take(vertx, configuration, steps).onSuccess(data -> locked = data);
     }
 
     /** Starts Redis and lists the streams on disk at the same time. Both have ended when this completes. */
@@ -323,8 +305,9 @@ final class Lifecycle implements Service {
         boolean hadStreams = configuration.textOrNull(ConfigurationKey.TIER_URL) != null
                 && !listing.streams().isEmpty();
         // Owners claim Redis first, and the tier then.
-        boolean claimIsLost = tierOwner != null
-                && tierOwner.newestShardEpoch() > live.liveLog().claimBefore();
+        boolean claimIsLost = doubted
+                || (tierOwner != null
+                        && tierOwner.newestShardEpoch() > live.liveLog().claimBefore());
         Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, claimIsLost, live.facts(), clock);
         String redis = live.facts().runId();
         CallerContext callers = CallerContext.of(vertx);

@@ -29,11 +29,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The servers of the shards that this node has. Each is a whole server with a configuration of its own, but without edges. Each runs in a
- * deployment of its own, whose end takes its timers and threads along. Owned by the node's event loop.
+ * deployment of its own, whose end takes its timers and threads along. Owned by one event loop; any thread may ask for
+ * {@link #progress}, {@link #isFenced} and {@link #trouble}.
  */
 final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
-    private static final int START_SECONDS_MAX = 300;
     private static final int FLUSH_SECONDS_MAX = 3;
 
     /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
@@ -172,13 +172,13 @@ final class LocalShards implements ShardHost {
     }
 
     @Override
-    public Future<Void> start(int number, long epoch) {
+    public Future<Void> start(int number, long epoch, boolean doubted) {
         long beganNs = clock.monotonicNs();
         Shard shard = of(number, epoch);
         shard.started = true;
         return shard.prepared
                 .transform(ended -> vertx.deployVerticle(shard))
-                .compose(deployed -> shard.call(Lifecycle::start).timeout(START_SECONDS_MAX, TimeUnit.SECONDS))
+                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.startShard(doubted))))
                 .andThen((ready, failure) -> {
                     if (failure == null) {
                         served.put(number, shard.server.backend());
@@ -193,6 +193,29 @@ final class LocalShards implements ShardHost {
                 .recover(failure -> stop(number, false)
                         .eventually(() -> remove(shard.data))
                         .transform(ended -> Future.failedFuture(failure)));
+    }
+
+    Future<Void> start(int number, long epoch) {
+        return start(number, epoch, false);
+    }
+
+    /** The result of a start, or a failure if the start makes no progress for a long time. */
+    private Future<Void> unlessStuck(Shard shard, Future<Void> start) {
+        long before = shard.server.progress();
+        return start.timeout(STUCK_MS, TimeUnit.MILLISECONDS).recover(failure -> {
+            if (start.isComplete()) {
+                return start;
+            }
+            return shard.server.progress() != before
+                    ? unlessStuck(shard, start)
+                    : Future.failedFuture("its start has made no progress for " + STUCK_MS / 1_000 + " s");
+        });
+    }
+
+    @Override
+    public long progress(int number) {
+        Shard shard = shards.get(number);
+        return shard == null ? 0 : shard.server.progress();
     }
 
     @Override

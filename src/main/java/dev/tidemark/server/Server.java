@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 /** A running server. {@link #start} and {@link #awaitStop} block, so they are for the main thread, never for an event loop. */
 public final class Server {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
-    private static final long START_TIMEOUT_MS = 120_000;
+    /** Time after which the log tells of a start that is still under way. It doubles up to {@link #TELL_MS_MAX}. */
+    private static final long TELL_MS_MIN = 10_000;
+
+    private static final long TELL_MS_MAX = 600_000;
     /** Additional event loops, for retention and for calls that come from no loop. */
     private static final int LOOPS_BESIDES = 2;
 
@@ -79,11 +82,10 @@ public final class Server {
         Archive.registerWithJvm();
         Runtime.getRuntime().addShutdownHook(server.hook);
         try {
-            wait(server.service.start(), START_TIMEOUT_MS);
-        } catch (ExecutionException | TimeoutException failure) {
+            server.awaitStart(beganNs);
+        } catch (ExecutionException failure) {
             server.stop();
-            Throwable cause =
-                    failure instanceof ExecutionException && failure.getCause() != null ? failure.getCause() : failure;
+            Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
             throw new StartException(reason(cause), cause);
         } catch (InterruptedException interrupted) {
             server.stop();
@@ -94,6 +96,20 @@ public final class Server {
         server.ready = true;
         LOG.info("ready on {} after {} ms", server.url(), tookMs);
         return server;
+    }
+
+    /** Waits without a limit, because a start grows with the data, and a standby waits for ever. Each call to another machine has its own. */
+    private void awaitStart(long beganNs) throws ExecutionException, InterruptedException {
+        Future<Void> start = service.start();
+        for (long tellMs = TELL_MS_MIN; ; tellMs = Math.min(2 * tellMs, TELL_MS_MAX)) {
+            try {
+                wait(start, tellMs);
+                return;
+            } catch (TimeoutException underWay) {
+                long seconds = TimeUnit.NANOSECONDS.toSeconds(Clock.system().monotonicNs() - beganNs);
+                LOG.info("not ready after {} s: {}", seconds, service.step());
+            }
+        }
     }
 
     /** The version in the jar's manifest. */

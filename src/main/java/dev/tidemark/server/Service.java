@@ -7,6 +7,9 @@ interface Service {
     /** Starts everything. Completes when clients can come. */
     Future<Void> start();
 
+    /** The step that the start is at, in words. Any thread. */
+    String step();
+
     /** Stops everything in order, also a start under way. Returns the same future however often it is called. */
     Future<Void> stop();
 

@@ -4,6 +4,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ final class StartSteps {
     private final Vertx vertx;
     private final Deque<Supplier<Future<?>>> undo = new ConcurrentLinkedDeque<>();
     private volatile boolean stopping;
+    private volatile String step = "locking the data directory";
     private @Nullable Future<Void> start;
     private @Nullable Future<Void> stop;
 
@@ -29,6 +31,18 @@ final class StartSteps {
         Future<Void> starting = steps.get();
         start = starting;
         return starting;
+    }
+
+    /** Names the step that begins, for the log of a long start. Passes the result of the step before on to it. */
+    <T> Function<T, T> next(String name) {
+        return passed -> {
+            step = name;
+            return passed;
+        };
+    }
+
+    String step() {
+        return step;
     }
 
     /** Notes how something is undone that was just made. */

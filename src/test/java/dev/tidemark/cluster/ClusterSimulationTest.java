@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.fold.Simulation;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,20 @@ class ClusterSimulationTest {
     @Test
     void noShardHasTwoOwnersAndAllAreServedEvenlyWhenFaultsHaveEnded() {
         Simulation.assertNoSeedFails(500, seed -> new ClusterSimulation(seed, Mutant.NONE));
+    }
+
+    @Test
+    void shardsWhoseOwnerDiedWithAnOlderRedisAreDoubtedAndNoOthers() {
+        Simulation.assertNoSeedFails(100, seed -> new OlderTableSimulation(seed, UnaryOperator.identity()));
+    }
+
+    @Test
+    void bugsThatHideAnOlderRedisAreFound() {
+        Simulation.assertFound(
+                "nodes keep their doubts to themselves",
+                seed -> new OlderTableSimulation(seed, line -> line.replaceFirst(" doubts=.*", "")));
+        Simulation.assertFound(
+                "heartbeats aren't compared", seed -> new OlderTableSimulation(seed, line -> "0".repeat(18) + line));
     }
 
     @Test

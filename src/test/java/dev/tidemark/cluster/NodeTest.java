@@ -2,9 +2,11 @@ package dev.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
+import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -298,6 +300,71 @@ class NodeTest {
         cluster.pass(5_000);
         assertTrue(node.node.fitness.warning().contains("clock"));
         assertEquals(6, node.servers.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3, 4, 5})
+    void aSlowClusterSettlesAfterAKill(long seed) {
+        ClusterSimulation slow = new ClusterSimulation(seed, Mutant.NONE);
+        for (int i = 0; i < 3; i++) {
+            slow.add();
+        }
+        slow.settle();
+        slow.nodes.get(0).ticksPerTurn = 20;
+        slow.nodes.get(1).ticksPerTurn = 70;
+        slow.pass(60_000);
+        slow.nodes.remove(2).kill();
+        int before = slow.starts();
+        slow.pass(240_000);
+        assertTrue(slow.starts() - before <= 16, slow.starts() - before + " starts");
+        assertEquals(12, slow.openServers());
+    }
+
+    @Test
+    void aNodeTakesOnlyAFewShardsAtATime() {
+        start(1);
+        cluster.nodes.remove(0).kill();
+        cluster.add();
+        cluster.nodes.get(0).startMs = 3_000;
+        cluster.pass(2_500);
+        assertEquals(4, cluster.starts());
+        cluster.settle();
+        assertEquals(12, cluster.starts());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLongStartKeepsItsShardOnlyWhileItMakesProgress(boolean progresses) {
+        cluster.add();
+        SimulatedNode slow = cluster.nodes.get(0);
+        slow.startMs = 1_000_000;
+        cluster.pass(1_000);
+        cluster.add();
+        for (int minute = 0; minute < 6; minute++) {
+            slow.progress += progresses ? 1 : 0;
+            cluster.pass(60_000);
+        }
+        assertEquals(progresses ? 0 : 12, cluster.nodes.get(1).servers.size());
+    }
+
+    @Test
+    void aNewerFormatWaitsUntilNoOlderNodeCanHaveAShard() {
+        cluster.redis.written =
+                line -> line.contains("//n3 ") ? line.replace(" format=1", "") : line.replace("format=1", "format=2");
+        start(3);
+        Node newer = cluster.nodes.get(0).node;
+        newer.requireFormat(1);
+        Problem refused = assertThrows(Problem.class, () -> newer.requireFormat(2));
+        assertEquals(Problem.Kind.CONFLICT, refused.kind());
+        assertTrue(refused.getMessage().contains("http://n3 reads only format 1"), refused::getMessage);
+
+        cluster.traffic.tierAway = true;
+        cluster.nodes.get(2).paused = true;
+        cluster.pass(10_000);
+        assertThrows(Problem.class, () -> newer.requireFormat(2), "the silent node may still have its shards");
+        cluster.traffic.tierAway = false;
+        cluster.pass(5_000);
+        newer.requireFormat(2);
     }
 
     @Test

@@ -6,7 +6,9 @@ import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -48,6 +50,19 @@ final class SimulatedNode implements ShardHost {
     boolean tierAway;
     boolean dead;
     boolean leaving;
+
+    /** The node gets the processor only once in so many ticks, at random. */
+    int ticksPerTurn = 1;
+
+    /** Least time of a start, and its progress meanwhile. */
+    int startMs = 1;
+
+    long progress;
+
+    /** The starts that have succeeded. */
+    final List<Served> served = new ArrayList<>();
+
+    record Served(int shard, long epoch, boolean doubted) {}
 
     /** Hears of each start. */
     interface Starts {
@@ -95,7 +110,7 @@ final class SimulatedNode implements ShardHost {
     }
 
     void run() {
-        if (!paused && !dead) {
+        if (!paused && !dead && (ticksPerTurn == 1 || random.nextInt(ticksPerTurn) == 0)) {
             loop.drain();
         }
     }
@@ -146,13 +161,18 @@ final class SimulatedNode implements ShardHost {
     }
 
     @Override
-    public Future<Void> start(int shard, long epoch) {
+    public long progress(int shard) {
+        return progress;
+    }
+
+    @Override
+    public Future<Void> start(int shard, long epoch, boolean doubted) {
         starts++;
         onStart.started(id, shard, epoch);
         Promise<Void> started = Promise.promise();
         boolean fails = random.nextInt(100) < failing;
         int ms = random.nextInt(100) < slow ? 5_000 : 100;
-        loop.schedule(1 + random.nextInt(ms), () -> {
+        loop.schedule(startMs + random.nextInt(ms), () -> {
             SimulatedServer server = cut ? null : redis.claim(shard, id, epoch);
             if (server == null) {
                 trace.accept(id + " is refused: shard " + shard + " under " + epoch);
@@ -168,6 +188,7 @@ final class SimulatedNode implements ShardHost {
                     servers.remove(shard);
                     started.fail("failed");
                 } else {
+                    served.add(new Served(shard, epoch, doubted));
                     started.complete();
                 }
             });

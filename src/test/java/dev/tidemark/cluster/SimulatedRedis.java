@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,9 @@ final class SimulatedRedis {
     private final Map<Integer, Long> undone = new HashMap<>();
 
     private final Map<Integer, SimulatedShard> prefixes = new TreeMap<>();
+    /** Changes each line on its way into the table, as another version of the node would write it. */
+    UnaryOperator<String> written = UnaryOperator.identity();
+
     boolean replicaLags;
     boolean away;
     /** Percentage of calls whose answers are lost. */
@@ -97,6 +101,16 @@ final class SimulatedRedis {
         shards.clear();
     }
 
+    /** The lines of the nodes, as a backup would have them. */
+    Map<String, String> lines() {
+        return Map.copyOf(nodes);
+    }
+
+    void restore(Map<String, String> lines) {
+        nodes.clear();
+        nodes.putAll(lines);
+    }
+
     /** The table as a node uses it over one connection. */
     ClusterTable table(Supplier<Boolean> cut, LongSupplier skewMs) {
         return new ClusterTable() {
@@ -105,7 +119,7 @@ final class SimulatedRedis {
                 return call(cut, () -> {
                     nodes.remove(node);
                     if (line != null) {
-                        nodes.put(node, line);
+                        nodes.put(node, written.apply(line));
                     }
                     return new Rows(Map.copyOf(nodes), Map.copyOf(shards), clock.wallMs() + skewMs.getAsLong());
                 });

@@ -11,8 +11,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -32,8 +30,6 @@ public final class DataDirectory implements AutoCloseable {
     private static final String REDIS = "redis";
     /** Name that no stream's folder has. */
     private static final String PROBE = ".probe";
-
-    private static final int ID_BYTES = 16;
 
     /**
      * Directories that this process holds. Their lock files must not be opened again: when any channel to a lock file closes, the system
@@ -164,6 +160,7 @@ public final class DataDirectory implements AutoCloseable {
             throw usedHere(path);
         }
         try {
+            IdFile unused = IdFile.read(path.resolve(ID));
             return new Reading(path, lock(path, true));
         } catch (NoSuchFileException e) {
             return new Reading(path, null);
@@ -235,20 +232,21 @@ public final class DataDirectory implements AutoCloseable {
         lockFile.force(true);
     }
 
+    /** Reads the id, or gives a new directory one. Refuses a newer format. */
     private static String id(Path path) throws IOException {
-        Path file = path.resolve(ID);
-        try {
-            String id = Files.readString(file).trim();
-            if (!id.matches("[0-9a-f]{" + 2 * ID_BYTES + "}")) {
-                throw new IOException(file + " doesn't hold an id; it was changed from outside");
-            }
-            return id;
-        } catch (NoSuchFileException e) {
-            byte[] bytes = new byte[ID_BYTES];
-            new SecureRandom().nextBytes(bytes);
-            String id = HexFormat.of().formatHex(bytes);
-            Disk.replace(file, id + "\n", true);
-            return id;
+        IdFile found = IdFile.read(path.resolve(ID));
+        if (found == null) {
+            found = IdFile.random();
+            found.write(path.resolve(ID));
+        }
+        return found.id();
+    }
+
+    /** Keeps servers out that don't read a {@link dev.tidemark.event.StoredFormat}. Must have returned before anything is written in it. */
+    public void mark(int format) throws IOException {
+        IdFile present = IdFile.read(path.resolve(ID));
+        if (present == null || present.format() < format) {
+            new IdFile(id, format).write(path.resolve(ID));
         }
     }
 

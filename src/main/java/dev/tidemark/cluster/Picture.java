@@ -1,0 +1,65 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.event.id.Problem;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster as a node saw it last, for other threads.
+ *
+ * @param urls the server of each shard; empty for a shard that nobody serves
+ * @param here the shards that this node serves
+ * @param formats the nodes that aren't dead by their URLs, each with the newest stored format that it reads
+ */
+record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> formats) {
+    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of());
+
+    static Picture of(String me, String ownUrl, Set<Integer> here, Owners owners, Members members) {
+        String[] urls = new String[owners.count()];
+        for (int shard = 0; shard < urls.length; shard++) {
+            boolean mine = owners.of(shard).node().equals(me);
+            urls[shard] = here.contains(shard) ? ownUrl : mine ? "" : owners.url(shard);
+        }
+        Map<String, Integer> formats = new HashMap<>();
+        members.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
+        return new Picture(List.of(urls), Set.copyOf(here), formats);
+    }
+
+    boolean hasUnserved() {
+        return urls.contains("");
+    }
+
+    boolean isDead(String url) {
+        return !formats.containsKey(url);
+    }
+
+    @Nullable
+    String url(int shard) {
+        return urls.isEmpty() || urls.get(shard).isEmpty() ? null : urls.get(shard);
+    }
+
+    /**
+     * Checks that the cluster may begin to store a format: each living node reads it, and these nodes serve all shards. So a silent node of an
+     * older version stands in the way until its shards are taken over. The format's marks in the tier then keep it from getting one back.
+     *
+     * @throws Problem a conflict that names the node or the shard to wait for
+     */
+    void requireFormat(int format) {
+        String needs = "this needs format " + format + " of stored data, but ";
+        formats.forEach((url, reads) -> {
+            if (reads < format) {
+                throw new Problem(
+                        Problem.Kind.CONFLICT,
+                        needs + "the node " + url + " reads only format " + reads + "; upgrade or stop that node");
+            }
+        });
+        if (urls.isEmpty() || hasUnserved()) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    needs + "a shard has no living owner, and an older node may still have it; try again shortly");
+        }
+    }
+}
