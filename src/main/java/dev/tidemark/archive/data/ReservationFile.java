@@ -138,6 +138,15 @@ public final class ReservationFile {
         }
     }
 
+    /** Takes the reservation of a server that stopped in order, and whose whole archive this directory has. Forced. */
+    public synchronized void inherit(String text) {
+        try {
+            Disk.replace(file, text, true);
+        } catch (IOException e) {
+            throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
+        }
+    }
+
     /** The highest H that was ever read or written; 0 if the file is of a version that didn't know {@link AcknowledgedFile}. */
     public synchronized long highestMs() {
         return highestMs;

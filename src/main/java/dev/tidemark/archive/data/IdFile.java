@@ -1,0 +1,60 @@
+package dev.tidemark.archive.data;
+
+import dev.tidemark.event.StoredFormat;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file {@code id} of a data directory: its random name, and its {@link StoredFormat} unless that is 1.
+ *
+ * <pre>
+ *   6f1c0d5e9a7b4c3d8e2f1a0b9c8d7e6f
+ *   format 2
+ * </pre>
+ *
+ * The format stands here because every release reads this file first, and refuses a text that it doesn't know. Calls block.
+ */
+record IdFile(String id, int format) {
+    private static final int ID_BYTES = 16;
+    private static final Pattern TEXT =
+            Pattern.compile("([0-9a-f]{" + 2 * ID_BYTES + "})(?:\\s+format (\\d{1,9})(?:\\s.*)?)?", Pattern.DOTALL);
+
+    static IdFile random() {
+        byte[] bytes = new byte[ID_BYTES];
+        new SecureRandom().nextBytes(bytes);
+        return new IdFile(HexFormat.of().formatHex(bytes), 1);
+    }
+
+    /**
+     * Null if there is no file.
+     *
+     * @throws IOException also if the directory has a format that this version doesn't read
+     */
+    static @Nullable IdFile read(Path file) throws IOException {
+        Matcher text;
+        try {
+            text = TEXT.matcher(Files.readString(file).trim());
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+        if (!text.matches()) {
+            throw new IOException(file + " doesn't hold an id; it was changed from outside");
+        }
+        int format = text.group(2) == null ? 1 : Integer.parseInt(text.group(2));
+        if (format > StoredFormat.NEWEST) {
+            throw new IOException(StoredFormat.refusal("it", format));
+        }
+        return new IdFile(text.group(1), format);
+    }
+
+    void write(Path file) throws IOException {
+        Disk.replace(file, id + "\n" + (format == 1 ? "" : "format " + format + "\n"), true);
+    }
+}
