@@ -89,6 +89,7 @@ auth:
 redis:
   # A Redis (6.2 or later) or Valkey that runs already: redis://, rediss:// or unix://. With Sentinels, which know the
   # primary by a name: redis+sentinel://HOST:26379,HOST:26379/NAME. A Redis Cluster: redis+cluster://HOST:6379,HOST:6379.
+  # docs/operations.md has the rights that it needs, and the parameters for TLS.
   # none: Tidemark starts its own, on a Unix socket and with its files in the data directory:
   # redis-cli -s DATA/redis/redis.sock. (--redis)
   url: none
@@ -108,13 +109,13 @@ redis:
   #   no        survives a kill of Redis; a power loss can take what the kernel hadn't written, often 30 seconds
   # What is folded into the archive survives all of these.
   fsync: always
-  # maxmemory of Tidemark's own Redis. 8MiB to 16TiB.
+  # maxmemory of Tidemark's own Redis. With less than 2GiB of memory, set it to a quarter of that. 8MiB to 16TiB.
   maxmemory: 1GiB
   # Above this share of maxmemory folded events are trimmed, oldest first, whatever the live_max_… windows say. 10% to 99%.
   memory_high: 80%
   # Accept a Redis without append-only file: a restart of it loses what isn't folded.
   allow_volatile: false
-  # Accept a Redis that evicts keys when it is full: it may drop what isn't folded.
+  # Accept a Redis that evicts any key when it is full (allkeys-*): it may drop what isn't folded.
   allow_eviction: false
   # A command without an answer for so long has failed, its outcome unknown. 50ms to 5m.
   command_timeout: 5s
@@ -142,7 +143,7 @@ limits:
   # auto: 80 % of the limit for open files (ulimit -n) less 512, but at least 100, and at most one for each 16 KiB of heap.
   # With resp.port, a quarter of them is for Redis clients.
   connections: auto
-  # Streams at the same time; each takes about 7 KB of heap and four files. More are refused (429). 1 to 100000000.
+  # Streams at the same time; each takes 10 to 20 KB of heap and four files. More are refused (429). 1 to 100000000.
   streams: 100000
   # Streams that may be created in a minute. none, or 1 to 100000000.
   streams_per_minute: none

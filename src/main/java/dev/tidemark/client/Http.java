@@ -3,8 +3,10 @@ package dev.tidemark.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpHeaders;
@@ -19,6 +21,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP API of one server: builds requests, makes single tries, and names their failures. Any thread. */
@@ -27,14 +31,22 @@ final class Http {
     static final String EVENT_STREAM = "text/event-stream";
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final int PROBLEM_BYTES_MAX = 1 << 20;
+    private static final Pattern WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::\\d{1,5})?");
 
     private final URI base;
+    /** The host if it has a {@code _}, which the JDK client refuses; else null. Such a host is looked up here, for each try. */
+    private final @Nullable String lookedUp;
+    /** The base in a form that the JDK client takes. */
+    private final URI standIn;
+
     private final @Nullable String token;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
 
     Http(URI base, @Nullable String token, @Nullable HttpClient client) {
         this.base = base;
+        lookedUp = hostWithUnderscore(base);
+        standIn = lookedUp == null ? base : withHost(base, "localhost");
         this.token = token;
         ownClient = client == null;
         this.client = new AtomicReference<>(client == null ? fresh() : client);
@@ -61,6 +73,31 @@ final class Http {
 
     // ---- addresses
 
+    /** The host of a plain HTTP URL if it has a {@code _}, as the names of containers often do; else null. */
+    static @Nullable String hostWithUnderscore(URI url) {
+        Matcher authority = WITH_UNDERSCORE.matcher(String.valueOf(url.getRawAuthority()));
+        return "http".equals(url.getScheme()) && authority.matches() ? authority.group(1) : null;
+    }
+
+    private static URI withHost(URI url, String host) {
+        return URI.create(url.toString().replaceFirst("//[^:/]+", "//" + host));
+    }
+
+    private HttpRequest addressed(HttpRequest.Builder builder) throws ConnectException {
+        HttpRequest request = builder.build();
+        if (lookedUp == null) {
+            return request;
+        }
+        try {
+            String address = InetAddress.getByName(lookedUp).getHostAddress();
+            return HttpRequest.newBuilder(request, (name, value) -> true)
+                    .uri(withHost(request.uri(), address.contains(":") ? "[" + address + "]" : address))
+                    .build();
+        } catch (UnknownHostException e) {
+            throw (ConnectException) new ConnectException(e.getMessage()).initCause(e);
+        }
+    }
+
     /**
      * Begins a request, which is a GET unless the caller changes that.
      *
@@ -68,7 +105,7 @@ final class Http {
      * @param path segments behind {@code /v1}, not encoded; a segment such as a stream's name may hold slashes
      */
     HttpRequest.Builder request(Map<String, String> query, String... path) {
-        StringBuilder address = new StringBuilder(base + "/v1");
+        StringBuilder address = new StringBuilder(standIn + "/v1");
         for (String part : path) {
             if (part.isEmpty()) {
                 throw new IllegalArgumentException("a part of a path, such as a stream's name, isn't empty");
@@ -134,8 +171,12 @@ final class Http {
      * @return the exchange, to be cancelled when no more is wanted
      */
     CompletableFuture<HttpResponse<Void>> follow(HttpClient with, HttpRequest.Builder request, Inbox inbox) {
-        CompletableFuture<HttpResponse<Void>> answer =
-                with.sendAsync(request.header("Accept", EVENT_STREAM).build(), inbox);
+        CompletableFuture<HttpResponse<Void>> answer;
+        try {
+            answer = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM)), inbox);
+        } catch (ConnectException e) {
+            answer = CompletableFuture.failedFuture(e);
+        }
         var unused = answer.whenComplete((whole, failure) -> {
             if (failure != null) {
                 inbox.onError(
@@ -158,7 +199,7 @@ final class Http {
 
     private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> handler) {
         try {
-            return client().send(request.build(), handler);
+            return client().send(addressed(request), handler);
         } catch (IOException e) {
             throw lost(e);
         } catch (InterruptedException e) {

@@ -68,7 +68,11 @@ public final class TidemarkClient {
                 throw new IllegalArgumentException(message, e);
             }
             boolean isHttp = "http".equals(base.getScheme()) || "https".equals(base.getScheme());
-            if (!isHttp || base.getHost() == null || base.getRawQuery() != null || base.getRawFragment() != null) {
+            boolean hasHost = base.getHost() != null || Http.hostWithUnderscore(base) != null;
+            if (isHttp && !hasHost && String.valueOf(base.getRawAuthority()).contains("_")) {
+                throw new IllegalArgumentException(message + "; Java can't check a certificate for a host name with _");
+            }
+            if (!isHttp || !hasHost || base.getRawQuery() != null || base.getRawFragment() != null) {
                 throw new IllegalArgumentException(message);
             }
         }

@@ -40,7 +40,7 @@ final class Admission {
 
     private static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     /** Header that tells what a browser will do with the answer. */
-    private static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");
+    static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");
 
     private static final Set<String> DATA_DESTINATIONS = Set.of("empty", "document", "websocket");
 
@@ -155,12 +155,30 @@ final class Admission {
             if (host == null || normal == null || !normal.equals(normalOriginOrNull(scheme + host))) {
                 allowForeign(exchange, origin, normal);
             }
+        } else if (isImageOfAllowedPage(exchange)) {
+            // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. The route goes by it, also on another
+            // node.
+            exchange.request.headers().set(FETCH_DESTINATION, "image");
         } else if (site != null && !site.equals("same-origin") && !site.equals("none") && !opensAPage(exchange)) {
             throw new Problem(
                     Kind.FORBIDDEN,
                     "a page of another origin asks for this (Sec-Fetch-Site: " + Problem.quote(site)
                             + "); pages listed in http.allowed_origins may, by fetch");
         }
+    }
+
+    /** True if an {@code <img>} of an allowed page asks for an event. Only the {@code Referer} names the page then. */
+    private boolean isImageOfAllowedPage(Exchange exchange) {
+        String page = allowedOrigins.isEmpty() ? null : exchange.request.getHeader(HttpHeaders.REFERER);
+        if (page == null || !EventImages.readsOneEvent(exchange)) {
+            return false;
+        }
+        String use = exchange.request.getHeader(FETCH_DESTINATION);
+        boolean asksForImage = use == null
+                ? String.valueOf(exchange.request.getHeader(HttpHeaders.ACCEPT)).startsWith("image/")
+                : use.equals("image");
+        int path = page.indexOf('/', page.indexOf("://") + 3);
+        return asksForImage && allowedOrigins.contains(normalOriginOrNull(path < 0 ? page : page.substring(0, path)));
     }
 
     private void allowForeign(Exchange exchange, String origin, @Nullable String normal) {
@@ -185,11 +203,12 @@ final class Admission {
         return new Problem(Kind.FORBIDDEN, detail);
     }
 
-    /** Keeps stored events from running as scripts of this origin, or acting as any other part of a page. */
+    /** Keeps stored events from running as scripts of this origin, or acting as any other part of a page but an image. */
     private static void checkUse(Exchange exchange) {
         String use = exchange.request.getHeader(FETCH_DESTINATION);
         if (use != null
                 && !DATA_DESTINATIONS.contains(use)
+                && !EventImages.isAskedFor(exchange)
                 && exchange.target.path().startsWith("/v1/")) {
             throw new Problem(
                     Kind.FORBIDDEN,

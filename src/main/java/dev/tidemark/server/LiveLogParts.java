@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import com.sun.management.OperatingSystemMXBean;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogKeys;
@@ -15,6 +16,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.lang.management.ManagementFactory;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +41,8 @@ public record LiveLogParts(
     private static final int ATTEMPTS_CHILD = 10;
 
     private static final long RETRY_MS = 100;
+    /** Rough memory that is needed beside the heap and Redis's data: the JVM itself, buffers, and the fork of Redis. */
+    private static final long BESIDE_BYTES = 384 << 20;
 
     /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
     static Future<LiveLogParts> open(Vertx vertx, Configuration configuration, DataDirectory data, Clock clock) {
@@ -53,14 +57,18 @@ public record LiveLogParts(
                 Objects.requireNonNullElse(System.getenv("PATH"), ""),
                 30_000,
                 10_000);
+        String shortage = memoryShortage(machineBytes(), Runtime.getRuntime().maxMemory(), settings.maxmemory());
+        if (!shortage.isEmpty()) {
+            LOG.warn("{}", shortage);
+        }
         return ChildRedis.start(vertx, settings, clock, () -> LOG.warn("the child Redis had died and answers again"))
                 .compose(child -> {
                     String found = child.reused() ? ", found running" : "";
                     RedisLiveLog liveLog = liveLog(vertx, configuration, data, clock, child.address());
                     return open(vertx, liveLog, configuration, ATTEMPTS_CHILD)
                             .onSuccess(facts -> LOG.info(
-                                    "Redis {} is our own, at {}, pid {}{}",
-                                    facts.version(),
+                                    "{} is our own, at {}, pid {}{}",
+                                    facts.product(),
                                     child.address(),
                                     child.pid(),
                                     found))
@@ -68,6 +76,25 @@ public record LiveLogParts(
                                     liveLog, child.address(), child, child.shipped() ? facts.with(old(facts)) : facts))
                             .recover(failure -> child.stop().transform(ended -> Future.failedFuture(failure)));
                 });
+    }
+
+    /** The memory of the machine, or the limit of the container. */
+    private static long machineBytes() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getTotalMemorySize()
+                : Long.MAX_VALUE;
+    }
+
+    /** A warning if the server and its own Redis can outgrow the memory that they have; else empty. */
+    static String memoryShortage(long machineBytes, long heapBytes, long redisBytes) {
+        long neededBytes = heapBytes + redisBytes + BESIDE_BYTES;
+        return neededBytes <= machineBytes
+                ? ""
+                : "this machine or container has " + (machineBytes >> 20) + " MiB of memory, but the heap ("
+                        + (heapBytes >> 20)
+                        + " MiB), redis.maxmemory (" + (redisBytes >> 20) + " MiB) and the rest can take "
+                        + (neededBytes >> 20)
+                        + " MiB: the kernel may kill the server or Redis; lower redis.maxmemory, or give it more memory";
     }
 
     /** The live log at {@code redis.url}, not open yet. */
@@ -80,7 +107,7 @@ public record LiveLogParts(
     static Future<LiveLogParts> open(Vertx vertx, Configuration configuration, RedisLiveLog liveLog) {
         RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
         return open(vertx, liveLog, configuration, ATTEMPTS)
-                .onSuccess(facts -> LOG.info("Redis {} is at {}", facts.version(), address))
+                .onSuccess(facts -> LOG.info("{} is at {}", facts.product(), address))
                 .map(facts -> new LiveLogParts(liveLog, address, null, facts));
     }
 

@@ -43,7 +43,11 @@ final class PrivateFiles {
             int before = LibraryLoader.create(LibC.class).load("c").umask(OTHERS);
             LOG.debug("the umask was {}", Integer.toOctalString(before));
         } catch (LinkageError | RuntimeException e) {
-            LOG.debug("the umask can't be set", e);
+            LOG.warn(
+                    "The umask can't be set, probably because {} can't be written or allows no programs (noexec). Unless the server was"
+                            + " started with umask 077, only the directories keep others out of new files. -Djava.io.tmpdir names another directory.",
+                    System.getProperty("java.io.tmpdir"));
+            LOG.debug("the C library can't be loaded", e);
         }
     }
 

@@ -171,7 +171,11 @@ public final class Body {
     // ---- a body that isn't taken
 
     private static Problem tooLarge(String limit, long bytesMax) {
-        return Problem.tooLarge(limit, bytesMax, "the body is larger than " + bytesMax + " bytes; nothing was stored")
+        String setting = limit.startsWith("limits.") ? " (" + limit + ")" : "";
+        return Problem.tooLarge(
+                        limit,
+                        bytesMax,
+                        "the body is larger than " + bytesMax + " bytes" + setting + "; nothing was stored")
                 .with("stored", Problem.Stored.NO.text());
     }
 

@@ -10,8 +10,10 @@ import io.vertx.core.Vertx;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ final class ChildProcess {
     private static final int ASK_MS = 1_000;
     private static final int LOG_LINES = 6;
     private static final int LOG_BYTES = 16 << 10;
+    private static final int HEAD_BYTES = 64;
     private static final String BIN = "bin";
     private static final Path PROC = Path.of("/proc");
     private static final List<Path> SETSID = List.of(Path.of("/usr/bin/setsid"), Path.of("/bin/setsid"));
@@ -198,7 +201,14 @@ final class ChildProcess {
     }
 
     private Running start(@Nullable Path last) throws IOException {
-        RedisBinary binary = RedisBinary.find(settings.path(), directory.resolve(BIN));
+        String head = snapshotHead();
+        RedisBinary binary = RedisBinary.find(settings.path(), directory.resolve(BIN), head.contains("valkey-ver"));
+        if (head.startsWith("VALKEY") && !binary.isValkey()) {
+            // Redis would call the files damaged, and advise a repair that cuts them down.
+            throw new IOException(
+                    "the data in " + directory + " was written by Valkey, and " + binary.executable()
+                            + " can't read it: put the valkey-server that ran before, or a newer one, into the PATH; the files need no repair");
+        }
         if (Files.isDirectory(directory.resolve("appendonlydir")) && !RedisFacts.isAtLeast(binary.version(), 7, 0)) {
             // An older Redis wouldn't look into that folder, and would start empty.
             throw writtenByNewer(binary);
@@ -212,8 +222,10 @@ final class ChildProcess {
         new ChildFile(socket.toString(), 0).write(directory);
         Path log = directory.resolve("redis.log");
         long logStart = Files.exists(log) ? Files.size(log) : 0;
-        Process process = new ProcessBuilder(command(binary))
-                .directory(directory.toFile())
+        ProcessBuilder builder = new ProcessBuilder(command(binary));
+        // Redis 8 doesn't start if the environment names a locale that the machine lacks.
+        builder.environment().put("LC_ALL", "C");
+        Process process = builder.directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
@@ -229,10 +241,27 @@ final class ChildProcess {
                         + "; the end of its log:\n" + end);
     }
 
+    /** The first bytes of the snapshot with which the append-only file begins. They name the program that wrote it. Empty if there is none. */
+    private String snapshotHead() throws IOException {
+        Path folder = directory.resolve("appendonlydir");
+        if (!Files.isDirectory(folder)) {
+            return "";
+        }
+        try (DirectoryStream<Path> snapshots = Files.newDirectoryStream(folder, "*.base.rdb")) {
+            for (Path snapshot : snapshots) {
+                try (InputStream in = Files.newInputStream(snapshot)) {
+                    return new String(in.readNBytes(HEAD_BYTES), StandardCharsets.ISO_8859_1);
+                }
+            }
+        }
+        return "";
+    }
+
     private IOException writtenByNewer(RedisBinary binary) {
-        return new IOException("the data in " + directory + " was written by a newer Redis than " + binary.executable()
-                + ", which is " + binary.version()
-                + " and can't read it: put the redis-server that ran before, or a newer one, into the PATH");
+        return new IOException(
+                "the data in " + directory + " was written by a newer Redis than " + binary.executable()
+                        + ", which is " + binary.version()
+                        + " and can't read it: put the redis-server or valkey-server that ran before, or a newer one, into the PATH");
     }
 
     private static String logEnd(Path log, long from) throws IOException {

@@ -4,12 +4,15 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +24,10 @@ final class ChildSocket {
     private static final Logger LOG = LoggerFactory.getLogger(ChildSocket.class);
     private static final String NAME = "redis.sock";
     private static final Set<PosixFilePermission> OURS = PosixFilePermissions.fromString("rwx------");
+
+    private static final Path STATUS = Path.of("/proc/self/status");
+    /** The last of a process's four user ids is the one that its files get. */
+    private static final Pattern USER_IDS = Pattern.compile("(?m)^Uid:.*\\s(\\d+)$");
 
     private ChildSocket() {}
 
@@ -38,13 +45,25 @@ final class ChildSocket {
         if (isPrivate(directoryOf(here)) && canBeBound(here)) {
             return here;
         }
-        Path elsewhere = Files.createTempDirectory("tidemark").resolve(NAME);
+        Path elsewhere = temporaryDirectory(here).resolve(NAME);
         if (!canBeBound(elsewhere)) {
             Files.delete(directoryOf(elsewhere));
             throw new IOException("Redis's socket can be neither " + here + " nor " + elsewhere
                     + ": choose a shorter path with --data, or for temporary files with -Djava.io.tmpdir");
         }
         return elsewhere;
+    }
+
+    private static Path temporaryDirectory(Path insteadOf) throws IOException {
+        try {
+            return Files.createTempDirectory("tidemark");
+        } catch (IOException e) {
+            throw new IOException(
+                    "Redis's socket can't be " + insteadOf
+                            + ", and the directory for temporary files can't be written (" + e.getMessage()
+                            + "): choose a shorter path with --data, or another directory with -Djava.io.tmpdir",
+                    e);
+        }
     }
 
     /** Makes the socket's directory again if it was removed. Refuses a directory that others can enter. */
@@ -96,11 +115,19 @@ final class ChildSocket {
 
     /** True if a file, or a process's directory below {@code /proc}, belongs to this process's user. */
     static boolean isOurs(Path file) throws IOException {
-        // Compare with a new file: Java tells only the user's name, which a user of a container may not have.
+        return Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(ownUserId());
+    }
+
+    /** Java tells only the user's name, which a user of a container may not have. Without {@code /proc}, a new file tells the id. */
+    private static Object ownUserId() throws IOException {
+        Matcher ids =
+                USER_IDS.matcher(Files.exists(STATUS) ? Files.readString(STATUS, StandardCharsets.ISO_8859_1) : "");
+        if (ids.find()) {
+            return Integer.parseUnsignedInt(ids.group(1));
+        }
         Path made = Files.createTempFile("tidemark", null);
         try {
-            return Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS)
-                    .equals(Files.getAttribute(made, "unix:uid"));
+            return Files.getAttribute(made, "unix:uid");
         } finally {
             Files.delete(made);
         }

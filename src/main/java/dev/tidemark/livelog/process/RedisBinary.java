@@ -24,7 +24,8 @@ import redis.embedded.core.ExecutableProvider;
  * @param version such as {@code 7.0.15}
  */
 public record RedisBinary(Path executable, String version) {
-    private static final List<String> NAMES = List.of("redis-server", "valkey-server");
+    private static final String REDIS = "redis-server";
+    private static final String VALKEY = "valkey-server";
     private static final Pattern VERSION = Pattern.compile("\\bv=(\\d+\\.\\d+\\.\\d+)");
     private static final int VERSION_TIMEOUT_S = 10;
 
@@ -36,7 +37,12 @@ public record RedisBinary(Path executable, String version) {
      * @throws IOException saying what is missing and what would help
      */
     public static RedisBinary find(String path, Path directory) throws IOException {
-        for (String name : NAMES) {
+        return find(path, directory, false);
+    }
+
+    /** @param valkeyFirst true to prefer Valkey, because it wrote the data */
+    static RedisBinary find(String path, Path directory, boolean valkeyFirst) throws IOException {
+        for (String name : valkeyFirst ? List.of(VALKEY, REDIS) : List.of(REDIS, VALKEY)) {
             for (String folder : path.split(Pattern.quote(File.pathSeparator), -1)) {
                 Path candidate = folder.isEmpty() ? null : Path.of(folder, name);
                 if (candidate != null && Files.isExecutable(candidate) && !Files.isDirectory(candidate)) {
@@ -50,25 +56,31 @@ public record RedisBinary(Path executable, String version) {
         return shipped(directory);
     }
 
-    /** The output of {@code --version}, errors included. */
+    /** True if this is Valkey, which some systems also install under the name of Redis. */
+    boolean isValkey() throws IOException {
+        return executable.toRealPath().endsWith(VALKEY)
+                || executable.endsWith(VALKEY)
+                || output(executable).contains("Valkey");
+    }
+
+    /** The output of {@code --version}, errors included. A line or two fit into the pipe, so they are read after the end. */
     private static String output(Path executable) throws IOException {
-        Path printed = Files.createTempFile("tidemark-redis", ".version");
         try {
             Process process = new ProcessBuilder(executable.toString(), "--version")
                     .redirectErrorStream(true)
-                    .redirectOutput(printed.toFile())
                     .start();
-            if (!process.waitFor(VERSION_TIMEOUT_S, TimeUnit.SECONDS)) {
+            try (InputStream printed = process.getInputStream()) {
+                return process.waitFor(VERSION_TIMEOUT_S, TimeUnit.SECONDS)
+                        ? new String(printed.readNBytes(printed.available()), StandardCharsets.ISO_8859_1)
+                        : "it doesn't tell its version";
+            } finally {
                 process.destroyForcibly();
             }
-            return Files.readString(printed, StandardCharsets.ISO_8859_1);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
-        } finally {
-            Files.deleteIfExists(printed);
         }
     }
 

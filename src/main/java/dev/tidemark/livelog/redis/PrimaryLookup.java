@@ -5,8 +5,9 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
-import io.vertx.redis.client.Redis;
+import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.RedisConnection;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
@@ -52,7 +53,9 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
         AtomicInteger votes = new AtomicInteger();
         List<Future<RedisAddress>> counted = askAll(vertx, settings)
                 .map(answer -> answer.andThen((named, failure) -> {
-                    if (address.equals(named) && votes.incrementAndGet() > servers.size() / 2) {
+                    if (named != null
+                            && address.server().equals(named.server())
+                            && votes.incrementAndGet() > servers.size() / 2) {
                         most.tryComplete(true);
                     }
                 }))
@@ -71,15 +74,16 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     private static RedisAddress at(Response there, RedisAddress asked, RedisAddress redis) {
         @Nullable Response host = there.get(0);
         String name = host == null || host.toString().isEmpty() ? asked.host() : host.toString();
-        return redis.at(name, there.get(1).toInteger(), null);
+        RedisAddress primary = redis.at(name, there.get(1).toInteger(), null);
+        // Servers mostly name an IP address, while certificates have the name that stands in the URL.
+        return RedisTls.isName(name) ? primary : primary.alsoNamed(asked.host());
     }
 
     private Future<Response> ask(Vertx vertx, RedisSettings settings) {
         RedisAddress server = settings.address();
-        Redis client = Redis.createClient(
-                vertx,
-                settings.clientOptions(settings.connectMs()).setConnectionString(server.connectionString(false)));
-        return client.connect()
+        Future<OwnConnection> opened = OwnConnection.open(
+                ((VertxInternal) vertx).getOrCreateContext(), settings, settings.connectMs(), ProtocolVersion.RESP2);
+        return opened.map(OwnConnection::connection)
                 .compose(connection -> isCluster()
                         ? ofSlot(connection, settings.keys().owner())
                         : connection.send(Request.cmd(Command.SENTINEL)
@@ -87,7 +91,7 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
                                 .arg(primary)))
                 .timeout(settings.connectMs(), TimeUnit.MILLISECONDS)
                 .transform(answered -> {
-                    client.close();
+                    opened.onSuccess(own -> own.client().close());
                     if (answered.failed()) {
                         return Future.failedFuture(RedisErrors.ofConnect(answered.cause(), server));
                     }

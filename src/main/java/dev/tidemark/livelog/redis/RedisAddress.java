@@ -1,5 +1,7 @@
 package dev.tidemark.livelog.redis;
 
+import io.vertx.core.Future;
+import io.vertx.core.internal.ContextInternal;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param user user name, or null for Redis's default user
  * @param password or null
  * @param database 0 to 65535
- * @param ca PEM file of the authorities to trust for {@code rediss}, or null for those of the JDK
+ * @param tls settings for {@code rediss}
  * @param lookup the servers to ask for host and port, which are empty then; null if both are known
  */
 public record RedisAddress(
@@ -36,7 +38,7 @@ public record RedisAddress(
         @Nullable String user,
         @Nullable String password,
         int database,
-        @Nullable String ca,
+        RedisTls tls,
         @Nullable PrimaryLookup lookup) {
     public static final int DEFAULT_PORT = 6379;
     private static final int DEFAULT_SENTINEL_PORT = 26379;
@@ -44,7 +46,7 @@ public record RedisAddress(
     private static final String SENTINEL_USER = "sentinel_user";
     private static final String SENTINEL_PASSWORD = "sentinel_password";
     private static final Set<String> PARAMETERS =
-            Set.of("db", "user", "password", "ca", SENTINEL_USER, SENTINEL_PASSWORD);
+            Set.of("db", "user", "password", "ca", "cert", "key", "tls_name", SENTINEL_USER, SENTINEL_PASSWORD);
     /** A URL with Sentinels: scheme, log-in with its {@code @}, servers, name of the primary, database, parameters. */
     private static final Pattern WITH_SENTINELS =
             Pattern.compile("(?i)(rediss?)\\+sentinel://([^/?#]*@)?([^/?#@]*)(?:/([^/?#]*))?(/[^?#]*)?(?:\\?(.*))?");
@@ -52,9 +54,14 @@ public record RedisAddress(
     private static final Pattern OF_CLUSTER =
             Pattern.compile("(?i)(rediss?)\\+cluster://([^/?#]*@)?([^/?#@]*)([/?].*)?");
 
+    /** Log-in, host and port, where the host has a {@code _}. {@link URI} takes that for no host at all. */
+    private static final Pattern WITH_UNDERSCORE =
+            Pattern.compile("(?:([^@]*)@)?(?=[^:]*_)([\\w.-]{1,253})(?::(\\d{1,5}))?");
+
     private static final String ALLOWED =
             "; allowed are redis://[[user][:password]@]host[:port][/database], rediss:// with the same (TLS; ?ca=FILE trusts"
-                    + " a PEM file), redis+sentinel://[[user][:password]@]host[:port][,host[:port]…]/primary[/database]"
+                    + " a PEM file, ?cert=FILE&key=FILE show a certificate, ?tls_name=NAME is the name in that of Redis),"
+                    + " redis+sentinel://[[user][:password]@]host[:port][,host[:port]…]/primary[/database]"
                     + " (rediss+sentinel: TLS; ?sentinel_user=U&sentinel_password=P log in to the Sentinels),"
                     + " redis+cluster://[[user][:password]@]host[:port][,host[:port]…] (rediss+cluster: TLS), and"
                     + " unix:///path/to/socket[?db=N&user=U&password=P]; percent-encode special characters";
@@ -82,7 +89,8 @@ public record RedisAddress(
             throw wrong("its scheme is '" + scheme + "'");
         }
         Map<String, String> parameters = parameters(textOf(uri.getRawQuery()));
-        String[] login = textOf(uri.getRawUserInfo()).split(":", 2);
+        Authority authority = Authority.of(uri);
+        String[] login = authority.login.split(":", 2);
         String user = login[0].isEmpty() ? parameters.get("user") : decoded(login[0]);
         String password = login.length < 2 || login[1].isEmpty() ? parameters.get("password") : decoded(login[1]);
         String path = textOf(uri.getPath());
@@ -90,16 +98,45 @@ public record RedisAddress(
             if (!path.startsWith("/") || path.length() < 2) {
                 throw wrong("the path of its socket isn't absolute");
             }
-            return new RedisAddress(scheme, "", 0, path, user, password, database(parameters.get("db")), null, null);
+            return new RedisAddress(
+                    scheme, "", 0, path, user, password, database(parameters.get("db")), RedisTls.DEFAULT, null);
         }
-        String host = textOf(uri.getHost()).replaceAll("[\\[\\]]", "");
-        int port = uri.getPort() == -1 ? defaultPort : uri.getPort();
+        String host = authority.host.replaceAll("[\\[\\]]", "");
+        int port = authority.port == -1 ? defaultPort : authority.port;
         if (host.isEmpty() || port < 1 || port > 65_535) {
             throw wrong(host.isEmpty() ? "it names no host" : "its port is " + port);
         }
         String inPath = path.length() > 1 ? path.substring(1) : parameters.get("db");
-        String ca = scheme.equals("rediss") ? parameters.get("ca") : null;
-        return new RedisAddress(scheme, host, port, "", user, password, database(inPath), ca, null);
+        return new RedisAddress(
+                scheme, host, port, "", user, password, database(inPath), tls(scheme, parameters), null);
+    }
+
+    /** The parts of a URL before its path; empty or -1 where they are missing. */
+    private record Authority(String login, String host, int port) {
+        static Authority of(URI uri) {
+            Matcher parts = WITH_UNDERSCORE.matcher(textOf(uri.getRawAuthority()));
+            return parts.matches()
+                    ? new Authority(
+                            textOf(parts.group(1)),
+                            parts.group(2),
+                            parts.group(3) == null ? -1 : Integer.parseInt(parts.group(3)))
+                    : new Authority(textOf(uri.getRawUserInfo()), textOf(uri.getHost()), uri.getPort());
+        }
+    }
+
+    private static RedisTls tls(String scheme, Map<String, String> parameters) {
+        RedisTls tls = new RedisTls(
+                parameters.get("ca"), parameters.get("cert"), parameters.get("key"), parameters.get("tls_name"));
+        if ((tls.certificate() == null) != (tls.key() == null)) {
+            throw wrong("cert and key belong together");
+        }
+        if (tls.name() != null && !RedisTls.isName(tls.name())) {
+            throw wrong("its tls_name isn't a host name");
+        }
+        if (!scheme.equals("rediss") && (tls.key() != null || tls.name() != null)) {
+            throw wrong("cert, key and tls_name need rediss");
+        }
+        return scheme.equals("rediss") ? tls : RedisTls.DEFAULT;
     }
 
     /** Reads each server as an address of its own, so the rules for hosts, ports and log-ins are the same. */
@@ -125,7 +162,7 @@ public record RedisAddress(
                     parameters.get(SENTINEL_USER),
                     parameters.get(SENTINEL_PASSWORD),
                     0,
-                    primary.ca,
+                    primary.tls,
                     null));
         }
         return primary.at("", 0, new PrimaryLookup(name, asked));
@@ -145,12 +182,26 @@ public record RedisAddress(
 
     /** The same Redis with its place: log-in, database and TLS stay. */
     RedisAddress at(String newHost, int newPort, @Nullable PrimaryLookup askedFor) {
-        return new RedisAddress(scheme, newHost, newPort, path, user, password, database, ca, askedFor);
+        return new RedisAddress(scheme, newHost, newPort, path, user, password, database, tls, askedFor);
+    }
+
+    /** The same Redis, whose certificate may also have the name {@code other}. */
+    RedisAddress alsoNamed(String other) {
+        return isTls()
+                ? new RedisAddress(scheme, host, port, path, user, password, database, tls.orNamed(other), lookup)
+                : this;
+    }
+
+    /** The same Redis with a host that the Redis client can read: a name with {@code _} is looked up here. */
+    Future<RedisAddress> forClient(ContextInternal context) {
+        return host.contains("_")
+                ? context.owner().nameResolver().resolve(host).map(found -> at(found.getHostAddress(), port, null))
+                : context.succeededFuture(this);
     }
 
     /** A Redis without password on a Unix socket. */
     public static RedisAddress ofSocket(Path socket) {
-        return new RedisAddress("unix", "", 0, socket.toString(), null, null, 0, null, null);
+        return new RedisAddress("unix", "", 0, socket.toString(), null, null, 0, RedisTls.DEFAULT, null);
     }
 
     private static IllegalArgumentException wrong(String what) {
@@ -198,14 +249,9 @@ public record RedisAddress(
         return scheme.equals("rediss");
     }
 
-    /**
-     * The address in the Redis client's form, without user and password.
-     *
-     * @param selects true if the client is to select the database in any case, and fails to connect if it may not; false if it does so only
-     *     where that isn't 0, because a user may lack the right
-     */
-    String connectionString(boolean selects) {
-        boolean named = selects || database != 0;
+    /** The address in the Redis client's form, without user and password. Database 0 isn't named: a user may lack the right to select. */
+    String connectionString() {
+        boolean named = database != 0;
         try {
             return isUnix()
                     ? new URI("unix", "", path, named ? "db=" + database : null, null).toString()

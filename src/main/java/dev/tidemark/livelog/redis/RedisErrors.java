@@ -42,6 +42,9 @@ final class RedisErrors {
     /** Answers after which another connection may fare better: to another server, or with other credentials. */
     private static final Set<String> ENDING = Set.of("READONLY", "NOAUTH", "MOVED", "ASK", "CLUSTERDOWN");
 
+    private static final Pattern UNAVAILABLE = Pattern.compile(
+            "(?i)NOPERM|ACL failure|can't (run this|access at least)|unknown (redis )?(sub)?command|unsupported|not (allowed|available|supported)");
+
     private RedisErrors() {}
 
     /** True if {@code cause} is an answer of Redis, and not a failure of the connection. */
@@ -75,8 +78,28 @@ final class RedisErrors {
         Kind kind = isAnswer(cause) ? kind(text(cause)) : Kind.NOT_SENT;
         return new LiveLogException(
                 kind == Kind.UNKNOWN ? Kind.NOT_SENT : kind,
-                "can't connect to Redis at " + address + ": " + shown(text(cause)),
+                "can't connect to Redis at " + address + ": " + shown(withRootCause(cause)),
                 cause);
+    }
+
+    /** A failed TLS handshake tells its reason only in its innermost cause. */
+    private static String withRootCause(Throwable failure) {
+        Throwable root = failure;
+        while (root.getCause() != null) {
+            root = root.getCause();
+        }
+        return text(failure).contains(text(root)) ? text(failure) : text(failure) + ": " + text(root);
+    }
+
+    static boolean asksForLogIn(Throwable cause) {
+        return code(text(cause)).equals("NOAUTH");
+    }
+
+    /** True if a command failed because this Redis doesn't have it, or doesn't allow it to our user. */
+    static boolean isUnavailable(Throwable failure) {
+        return failure instanceof LiveLogException typed
+                && typed.kind() == Kind.REFUSED
+                && UNAVAILABLE.matcher(text(failure)).find();
     }
 
     /** The kind of failure that an error text stands for. */

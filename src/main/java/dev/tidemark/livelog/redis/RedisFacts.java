@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Facts that a Redis tells of itself. They decide whether it is fit for Tidemark: 6.2 or newer, with an append-only file and without
  * eviction. Facts that Redis doesn't tell (ACLs may forbid {@code INFO} and {@code CONFIG}) are allowed, with a warning.
  *
- * @param version such as {@code 6.2.11}
+ * @param product name and version for people, such as {@code Valkey 9.1.0}
+ * @param version of Redis, such as {@code 6.2.11}; other products name one that they are compatible with
  * @param runId changes with every start of Redis
  * @param aof true if Redis keeps an append-only file
  * @param appendfsync {@code always}, {@code everysec}, {@code no}; {@code unknown} if Redis doesn't tell
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings sentences that an operator should know
  */
 public record RedisFacts(
+        String product,
         String version,
         String runId,
         boolean aof,
@@ -46,11 +48,38 @@ public record RedisFacts(
         warnings = List.copyOf(warnings);
     }
 
+    /** The facts of Redis itself, as against a compatible product. */
+    public RedisFacts(
+            String version,
+            String runId,
+            boolean aof,
+            String appendfsync,
+            String policy,
+            long maxmemory,
+            long usedMemory,
+            boolean promoted,
+            boolean cluster,
+            List<String> warnings) {
+        this(
+                "Redis " + version,
+                version,
+                runId,
+                aof,
+                appendfsync,
+                policy,
+                maxmemory,
+                usedMemory,
+                promoted,
+                cluster,
+                warnings);
+    }
+
     /** The same with one more warning. */
     public RedisFacts with(String warning) {
         List<String> more = new ArrayList<>(warnings);
         more.add(warning);
-        return new RedisFacts(version, runId, aof, appendfsync, policy, maxmemory, usedMemory, promoted, cluster, more);
+        return new RedisFacts(
+                product, version, runId, aof, appendfsync, policy, maxmemory, usedMemory, promoted, cluster, more);
     }
 
     /** Asks a Redis for its facts. */
@@ -112,8 +141,10 @@ public record RedisFacts(
             String[] parts = line.split(":", 2);
             lines.putIfAbsent(parts[0], parts[parts.length - 1]);
         }
+        String version = lines.getOrDefault("redis_version", UNKNOWN);
         return new RedisFacts(
-                lines.getOrDefault("redis_version", UNKNOWN),
+                lines.containsKey("valkey_version") ? "Valkey " + lines.get("valkey_version") : "Redis " + version,
+                version,
                 lines.getOrDefault("run_id", UNKNOWN),
                 hasAof(lines),
                 appendfsync.isEmpty() ? UNKNOWN : appendfsync,
@@ -144,7 +175,7 @@ public record RedisFacts(
         if (noInfo) {
             warnings.add("Redis doesn't allow INFO: its version, persistence and eviction can't be checked");
         }
-        if (appendfsync.isEmpty()) {
+        if (hasAof(lines) && appendfsync.isEmpty()) {
             warnings.add(
                     "Redis doesn't allow CONFIG GET: whether appendfsync loses acknowledged events can't be checked");
         } else if (hasAof(lines) && !appendfsync.equals("always")) {
@@ -165,8 +196,9 @@ public record RedisFacts(
         return warnings;
     }
 
+    /** True if a policy may take our keys. Those named {@code volatile-…} take only keys with a time to live, and ours have none. */
     private static boolean evicts(String policy) {
-        return !policy.equals("noeviction") && !policy.equals(UNKNOWN);
+        return !policy.equals("noeviction") && !policy.startsWith("volatile-") && !policy.equals(UNKNOWN);
     }
 
     /** True if every acknowledged entry is on Redis's disk. */
@@ -174,26 +206,30 @@ public record RedisFacts(
         return aof && appendfsync.equals("always");
     }
 
-    /** The reason, as one sentence, why this Redis isn't allowed with these settings; null if there is none. */
+    /** All reasons why this Redis isn't allowed with these settings; null if there is none. */
     @Nullable
     String refusal(RedisSettings settings) {
+        List<String> reasons = new ArrayList<>();
         if (!version.equals(UNKNOWN) && !isAtLeast(version, 6, 2)) {
-            return "Redis is " + version + "; Tidemark needs 6.2 or newer";
+            reasons.add("Redis is " + version + "; Tidemark needs 6.2 or newer");
         }
         if (cluster && !settings.address().isCluster()) {
-            return "Redis is a node of a cluster (cluster-enabled yes), and may not have our keys; name the cluster in"
-                    + " redis.url: redis+cluster://HOST:PORT,HOST:PORT";
+            reasons.add(
+                    "Redis is a node of a cluster (cluster-enabled yes), and may not have our keys; name the cluster in"
+                            + " redis.url: redis+cluster://HOST:PORT,HOST:PORT");
         }
         if (evicts(policy) && !settings.safety().allowEviction()) {
-            return "Redis's maxmemory-policy is " + policy
-                    + ", which deletes events before they are folded; allowed is noeviction"
-                    + " (CONFIG SET maxmemory-policy noeviction), or set redis.allow_eviction to take the loss";
+            reasons.add(
+                    "Redis's maxmemory-policy is " + policy
+                            + ", which deletes events before they are folded; allowed are"
+                            + " noeviction and volatile-*, in Redis's configuration or your provider's settings; or set redis.allow_eviction to take the loss");
         }
         if (!aof && !settings.safety().allowVolatile()) {
-            return "Redis's appendonly is no, so that its restart loses events that aren't folded yet; allowed is yes"
-                    + " (CONFIG SET appendonly yes), or set redis.allow_volatile to take the loss";
+            reasons.add(
+                    "Redis's appendonly is no, so that its restart loses events that aren't folded yet; allowed is yes;"
+                            + " where that can't be had, as with some managed services, set redis.allow_volatile to take the loss");
         }
-        return null;
+        return reasons.isEmpty() ? null : String.join(". ", reasons);
     }
 
     public static boolean isAtLeast(String version, int major, int minor) {

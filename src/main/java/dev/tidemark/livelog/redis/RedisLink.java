@@ -17,7 +17,6 @@ import io.vertx.redis.client.Command;
 import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.Redis;
 import io.vertx.redis.client.RedisConnection;
-import io.vertx.redis.client.RedisOptions;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
@@ -130,27 +129,17 @@ public final class RedisLink {
             Clock clock,
             Runnable onClosed,
             @Nullable Handler<Response> pushes) {
-        RedisOptions options = settings.clientOptions(timeoutMs);
-        if (pushes != null) {
-            options.setPreferredProtocolVersion(ProtocolVersion.RESP3)
-                    .setConnectionString(settings.address().connectionString(false));
-        }
-        Redis client = Redis.createClient(context.owner(), options);
-        return client.connect()
-                .timeout(settings.connectMs(), TimeUnit.MILLISECONDS)
-                .map(connection -> {
-                    boolean unused = JoinedWrites.on(connection);
-                    RedisLink link = new RedisLink(context, client, connection, settings, timeoutMs, clock, onClosed);
-                    link.listen();
-                    if (pushes != null) {
-                        link.hear(pushes);
-                    }
-                    return link;
-                })
-                .recover(failure -> {
-                    client.close();
-                    return context.failedFuture(RedisErrors.ofConnect(failure, settings.address()));
-                });
+        ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
+        return OwnConnection.open(context, settings, timeoutMs, protocol).map(own -> {
+            boolean unused = JoinedWrites.on(own.connection());
+            RedisLink link =
+                    new RedisLink(context, own.client(), own.connection(), settings, timeoutMs, clock, onClosed);
+            link.listen();
+            if (pushes != null) {
+                link.hear(pushes);
+            }
+            return link;
+        });
     }
 
     /** Calls {@code command} with a connection of its own, on any event loop. The answer comes on the caller's context. */

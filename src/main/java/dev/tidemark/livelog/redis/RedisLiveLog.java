@@ -136,10 +136,11 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
             }
             Future<Void> claimed = takePrefix ? owner.take(link) : owner.check(link);
-            return claimed.map(ours -> {
-                first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
-                return facts;
-            });
+            return claimed.recover(failure -> NeededCommands.explain(failure, link, replicas.areWanted()))
+                    .compose(ours -> {
+                        first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
+                        return NeededCommands.warn(facts, link, replicas.areWanted());
+                    });
         });
     }
 

@@ -2,7 +2,6 @@ package dev.tidemark.livelog.redis;
 
 import dev.tidemark.livelog.LiveLogKeys;
 import io.vertx.core.net.NetClientOptions;
-import io.vertx.core.net.PemTrustOptions;
 import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.RedisOptions;
 import java.util.concurrent.TimeUnit;
@@ -102,14 +101,10 @@ public record RedisSettings(
                 .setIdleTimeoutUnit(TimeUnit.MILLISECONDS)
                 .setTcpKeepAlive(!address.isUnix());
         if (address.isTls()) {
-            net.setSsl(true).setHostnameVerificationAlgorithm("HTTPS");
-            String ca = address.ca();
-            if (ca != null) {
-                net.setTrustOptions(new PemTrustOptions().addCertPath(ca));
-            }
+            address.tls().apply(net);
         }
         RedisOptions options = new RedisOptions()
-                .setConnectionString(address.connectionString(true))
+                .setConnectionString(address.connectionString())
                 .setNetClientOptions(net)
                 .setPreferredProtocolVersion(ProtocolVersion.RESP2)
                 .setMaxPoolSize(1)

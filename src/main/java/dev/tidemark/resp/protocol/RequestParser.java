@@ -75,13 +75,25 @@ public final class RequestParser {
         return request;
     }
 
+    // ---- refusals begin with the words of Redis, which clients know
+
+    private static ErrorReply tooLarge(String what, int bytesMax) {
+        return ErrorReply.protocol(
+                (bytesMax == BYTES_MAX ? "invalid " : "unauthenticated ") + what + "; a request may have " + bytesMax
+                        + " bytes, with " + Request.WORD_BYTES + " more counted for each argument");
+    }
+
+    private static ErrorReply lineTooLong(String what) {
+        return ErrorReply.protocol(what + "; a line may have " + LINE_BYTES_MAX + " bytes");
+    }
+
     // ---- lines
 
     /** Takes a line of words. An empty line has none. */
     private boolean takeLine(ByteBuf in) {
         int end = in.forEachByte(ByteProcessor.FIND_LF);
         if ((end < 0 ? in.writerIndex() : end) - in.readerIndex() > LINE_BYTES_MAX) {
-            throw ErrorReply.protocol("too big inline request");
+            throw lineTooLong("too big inline request");
         }
         if (end < 0) {
             return false;
@@ -101,8 +113,7 @@ public final class RequestParser {
             return false;
         }
         if (count > bytesMax / Request.WORD_BYTES) {
-            throw ErrorReply.protocol(
-                    bytesMax == BYTES_MAX ? "invalid multibulk length" : "unauthenticated multibulk length");
+            throw tooLarge("multibulk length", bytesMax);
         }
         missing = (int) Math.max(0, count);
         return true;
@@ -121,11 +132,11 @@ public final class RequestParser {
             if (announced == null) {
                 return false;
             }
-            if (announced < 0 || announced > BYTES_MAX - bytes) {
+            if (announced < 0) {
                 throw ErrorReply.protocol("invalid bulk length");
             }
             if (announced > bytesMax - bytes) {
-                throw ErrorReply.protocol("unauthenticated bulk length");
+                throw tooLarge("bulk length", announced > BYTES_MAX - bytes ? BYTES_MAX : bytesMax);
             }
             length = announced.intValue();
         }
@@ -146,7 +157,7 @@ public final class RequestParser {
         int from = in.readerIndex() + 1;
         int end = in.forEachByte(ByteProcessor.FIND_CR);
         if ((end < 0 ? in.writerIndex() : end) - from > LINE_BYTES_MAX) {
-            throw ErrorReply.protocol(tooLong);
+            throw lineTooLong(tooLong);
         }
         if (end < 0 || end + 1 >= in.writerIndex()) {
             return null;

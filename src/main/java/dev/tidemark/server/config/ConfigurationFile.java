@@ -1,14 +1,17 @@
 package dev.tidemark.server.config;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
@@ -26,9 +29,14 @@ import org.yaml.snakeyaml.resolver.Resolver;
  */
 final class ConfigurationFile {
     private static final int DEPTH_MAX = 8;
+    /** Greatest size of the file. Its names and values may not be longer either once the aliases are spelled out. */
+    private static final int BYTES_MAX = 3 << 20;
+    /** Characters that count for each name and value besides their own, so that empty ones count, too. */
+    private static final int CHARS_EACH = 8;
 
     private final Path file;
     private final Map<String, String> values = new LinkedHashMap<>();
+    private long spelledOut;
 
     private ConfigurationFile(Path file) {
         this.file = file;
@@ -52,8 +60,15 @@ final class ConfigurationFile {
     }
 
     private String text() {
-        try {
-            return Files.readString(file);
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(BYTES_MAX + 1);
+            if (bytes.length > BYTES_MAX) {
+                throw wrong("is too large; allowed are " + (BYTES_MAX >> 20) + " MiB");
+            }
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
         } catch (NoSuchFileException e) {
             throw wrong("there is no such file");
         } catch (CharacterCodingException e) {
@@ -86,7 +101,7 @@ final class ConfigurationFile {
             throw wrong(prefix + " is nested too deeply");
         }
         map.forEach((key, value) -> {
-            String name = prefix + key;
+            String name = counted(prefix + key(key));
             if (value instanceof Map<?, ?> nested) {
                 flatten(name + ".", nested, depth + 1);
             } else if (values.put(name, asText(name, value)) != null) {
@@ -104,19 +119,36 @@ final class ConfigurationFile {
 
     /** A word of a list. A map becomes {@code key=value;key=value}, with the last key first: a rule's source stands before its match. */
     private String word(String name, @Nullable Object word) {
-        return word instanceof Map<?, ?> map
-                ? new TreeMap<Object, Object>(map)
-                        .descendingMap().entrySet().stream()
-                                .map(entry -> entry.getKey() + "=" + scalar(name, entry.getValue()))
-                                .collect(Collectors.joining(";"))
+        return word instanceof Map<?, ?> map && !map.isEmpty()
+                ? map.entrySet().stream()
+                        .sorted(Comparator.comparing((Map.Entry<?, ?> entry) -> key(entry.getKey()))
+                                .reversed())
+                        .map(entry -> counted(key(entry.getKey())) + "=" + scalar(name, entry.getValue()))
+                        .collect(Collectors.joining(";"))
                 : scalar(name, word);
     }
 
     private String scalar(String name, @Nullable Object value) {
         if (value instanceof String text) {
-            return text;
+            return counted(text);
         }
         throw wrong(name + " isn't a plain value; allowed are text, and for some keys a list");
+    }
+
+    private String key(@Nullable Object key) {
+        if (key instanceof String text) {
+            return text;
+        }
+        throw wrong("has a key that isn't plain text");
+    }
+
+    private String counted(String text) {
+        spelledOut += text.length() + CHARS_EACH;
+        if (spelledOut > BYTES_MAX) {
+            throw wrong(
+                    "is too large with its names and aliases spelled out; allowed are " + (BYTES_MAX >> 20) + " MiB");
+        }
+        return text;
     }
 
     private ConfigurationException wrong(String what) {

@@ -12,8 +12,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Watches the disks that the server needs: their free room, and whether they can be written. The fold itself asks for room before each
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * thread may call the rest.
  */
 public final class DiskWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
+    private static final Pattern NETWORK_TYPES = Pattern.compile("nfs\\d?|cifs|smb.*|fuse\\.sshfs");
+
     /** Free bytes that the fold needs for a large slice, or for writing its file anew. */
     private static final long FOLD_BYTES_MIN = StreamArchive.FREE_BYTES_MIN + 2 * Limits.SLICE_BYTES_MAX;
     /** Free bytes below which there is a warning. */
@@ -52,6 +58,9 @@ public final class DiskWatch {
 
     /** Free bytes on the disk of the archives at the last look. */
     private volatile long archiveFreeBytes;
+
+    /** The kind of the file systems, which is found out at the first look. */
+    private @Nullable State place;
 
     private boolean refusing;
     /** Number of looks since appends are refused. */
@@ -84,6 +93,15 @@ public final class DiskWatch {
     @FunctionalInterface
     public interface Disks {
         public Space of(Path directory) throws IOException;
+
+        /** The type of a directory's file system, such as {@code ext4}; empty if the system doesn't tell. */
+        default String type(Path directory) {
+            try {
+                return Files.getFileStore(directory).type();
+            } catch (IOException noMountPoint) {
+                return "";
+            }
+        }
     }
 
     /**
@@ -137,7 +155,23 @@ public final class DiskWatch {
 
     /** Measures the room on the disks. */
     public void look() {
-        state = redis == null ? room() : appends(redis).worse(room());
+        if (place == null) {
+            place = place(data).worse(place(archive));
+            if (place.status() != Status.OK) {
+                LOG.warn("{}", place.detail());
+            }
+        }
+        state = (redis == null ? room() : appends(redis).worse(room())).worse(place);
+    }
+
+    private State place(Path directory) {
+        String type = disks.type(directory);
+        return NETWORK_TYPES.matcher(type).matches()
+                ? new State(
+                        Status.WARNING,
+                        directory + " is on a network file system (" + type
+                                + "), where the archive's mapped files and locks aren't safe; use a local disk or a block volume")
+                : new State(Status.OK, "");
     }
 
     private State room() {

@@ -367,6 +367,30 @@ final class ChildRedisIT {
     }
 
     @Test
+    void dataOfValkeyGoesToValkeyAndIsNeverCalledDamaged() throws IOException {
+        Path folder = Files.createDirectories(data.resolve("redis/appendonlydir"));
+        Files.writeString(folder.resolve("appendonly.aof.1.base.rdb"), "VALKEY080 valkey-ver 9.1.0");
+        Path bin = Files.createDirectories(data.resolve("path"));
+        fake(bin.resolve("redis-server"), "Redis server v=8.8.0");
+        assertTrue(failureWith(bin).contains("was written by Valkey"));
+        fake(bin.resolve("valkey-server"), "Valkey server v=9.1.0 locale $LC_ALL");
+        String failure = failureWith(bin);
+        assertTrue(failure.contains("valkey-server, 9.1.0) ended") && failure.endsWith("locale C"), failure);
+    }
+
+    private static void fake(Path program, String printed) throws IOException {
+        Files.writeString(program, "#!/bin/sh\necho \"" + printed + "\"\n");
+        assertTrue(program.toFile().setExecutable(true));
+    }
+
+    private String failureWith(Path path) {
+        return String.valueOf(assertThrows(
+                        AssertionError.class,
+                        () -> await(ChildRedis.start(vertx, settings(path.toString()), Clock.system(), () -> {})))
+                .getCause());
+    }
+
+    @Test
     void aRedisInThePathComesFirstAndABrokenOneIsPassedOver() throws IOException {
         Path bin = Files.createDirectories(data.resolve("path"));
         Path fake = bin.resolve("redis-server");

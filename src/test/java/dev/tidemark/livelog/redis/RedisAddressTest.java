@@ -8,17 +8,40 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Redis URLs are read as people write them, and never shown with their password. */
 final class RedisAddressTest {
+    private static final RedisTls TRUSTING = new RedisTls("/ca.pem", null, null, null);
+
+    @Test
+    void aHostWithAnUnderscoreIsReadLikeAnyOther() {
+        for (int seed = 0; seed < 200; seed++) {
+            Random random = new Random(seed);
+            String url = pick(random, "redis", "rediss", "redis+cluster", "rediss+sentinel") + "://"
+                    + pick(random, "", "u_1:p_%40@", ":p@", "u@") + pick(random, "myQredis", "aQb.cQd", "Qx-1")
+                    + pick(random, "", ":7000");
+            url += url.contains("sentinel") ? "/main" : pick(random, "", "/0", "?password=x_y");
+            RedisAddress plain = RedisAddress.parse(url);
+            RedisAddress read = RedisAddress.parse(url.replace('Q', '_'));
+            assertEquals(plain.toString().replace('Q', '_'), read.toString(), "seed " + seed);
+            assertEquals(plain.at("", 0, null), read.at("", 0, null), "seed " + seed);
+        }
+    }
+
+    private static String pick(Random random, String... choices) {
+        return choices[random.nextInt(choices.length)];
+    }
+
     @Test
     void aHostAloneHasDefaults() {
         RedisAddress address = RedisAddress.parse("redis://cache.example");
-        assertEquals(new RedisAddress("redis", "cache.example", 6379, "", null, null, 0, null, null), address);
-        assertEquals("redis://cache.example:6379", address.connectionString(false));
+        assertEquals(
+                new RedisAddress("redis", "cache.example", 6379, "", null, null, 0, RedisTls.DEFAULT, null), address);
+        assertEquals("redis://cache.example:6379", address.connectionString());
         assertEquals("redis://cache.example:6379", address.toString());
     }
 
@@ -29,7 +52,7 @@ final class RedisAddressTest {
         assertEquals("p@ss+w/d", address.password());
         assertEquals(7000, address.port());
         assertEquals(3, address.database());
-        assertEquals("redis://10.0.0.1:7000/3", address.connectionString(false));
+        assertEquals("redis://10.0.0.1:7000/3", address.connectionString());
         assertFalse(address.toString().contains("p@ss"));
         RedisAddress passwordOnly = RedisAddress.parse("redis://:secret@h");
         assertNull(passwordOnly.user());
@@ -40,8 +63,8 @@ final class RedisAddressTest {
     void tlsIsReadWithItsAuthority() {
         RedisAddress address = RedisAddress.parse("rediss://h:6380/1?ca=%2Fetc%2Fca.pem");
         assertTrue(address.isTls());
-        assertEquals("/etc/ca.pem", address.ca());
-        assertEquals("rediss://h:6380/1", address.connectionString(false));
+        assertEquals("/etc/ca.pem", address.tls().ca());
+        assertEquals("rediss://h:6380/1", address.connectionString());
         assertTrue(RedisSettings.of(RedisAddress.parse("rediss://h"))
                 .clientOptions(1_000)
                 .getNetClientOptions()
@@ -69,7 +92,7 @@ final class RedisAddressTest {
         RedisAddress address = RedisAddress.parse("redis://[::1]:7000");
         assertEquals("::1", address.host());
         assertEquals("redis://[::1]:7000", address.toString());
-        assertEquals("redis://[::1]:7000", address.connectionString(false));
+        assertEquals("redis://[::1]:7000", address.connectionString());
     }
 
     @Test
@@ -81,11 +104,11 @@ final class RedisAddressTest {
         assertEquals("main", sentinels.primary());
         assertEquals(
                 List.of(
-                        new RedisAddress("rediss", "a", 26379, "", null, "p&q", 0, "/ca.pem", null),
-                        new RedisAddress("rediss", "::1", 7000, "", null, "p&q", 0, "/ca.pem", null)),
+                        new RedisAddress("rediss", "a", 26379, "", null, "p&q", 0, TRUSTING, null),
+                        new RedisAddress("rediss", "::1", 7000, "", null, "p&q", 0, TRUSTING, null)),
                 sentinels.servers());
         assertEquals(
-                new RedisAddress("rediss", "10.0.0.1", 6379, "", "tide", "p@ss", 3, "/ca.pem", null),
+                new RedisAddress("rediss", "10.0.0.1", 6379, "", "tide", "p@ss", 3, TRUSTING, null),
                 address.at("10.0.0.1", 6379, null));
     }
 
@@ -96,8 +119,8 @@ final class RedisAddressTest {
         assertEquals("rediss+cluster://a:6379,[::1]:7000", address.toString());
         assertEquals(
                 List.of(
-                        new RedisAddress("rediss", "a", 6379, "", "tide", "p@ss", 0, "/ca.pem", null),
-                        new RedisAddress("rediss", "::1", 7000, "", "tide", "p@ss", 0, "/ca.pem", null)),
+                        new RedisAddress("rediss", "a", 6379, "", "tide", "p@ss", 0, TRUSTING, null),
+                        new RedisAddress("rediss", "::1", 7000, "", "tide", "p@ss", 0, TRUSTING, null)),
                 Objects.requireNonNull(address.lookup()).servers());
         assertEquals("{tidemark}", RedisSettings.of(address).keys().prefix());
         assertFalse(RedisAddress.parse("redis+sentinel://a/main").isCluster());
@@ -120,6 +143,10 @@ final class RedisAddressTest {
                 "redis://u:geheim@h:port",
                 "redis://u:geheim#1@h",
                 "redis://u:geh eim@h",
+                "redis://u:geheim@a_b:70000",
+                "rediss://u:geheim@h?cert=/c.pem",
+                "redis://u:geheim@h?cert=/c.pem&key=/k.pem",
+                "rediss://u:geheim@h?tls_name=a%20b",
                 "unix://",
                 "unix://relative",
                 "unix:relative",

@@ -68,6 +68,19 @@ final class RedisFactsTest {
     }
 
     @Test
+    void theDefaultsOfAManagedServiceNeedOnlyTheWordOnPersistence() {
+        String managed = GOOD.replace("noeviction", "volatile-lru").replace("aof_enabled:1", "aof_enabled:0");
+        RedisFacts facts = RedisFacts.of(managed + "valkey_version:9.1.0\n", "");
+        assertNull(refusal(facts, true, false));
+        assertEquals(1, facts.warnings().size());
+        assertEquals("Valkey 9.1.0", facts.product());
+        assertRefused(
+                RedisFacts.of(managed.replace("volatile", "allkeys"), ""),
+                "redis.allow_eviction",
+                "redis.allow_volatile");
+    }
+
+    @Test
     void oldOnesAreRefused() {
         for (String old : new String[] {"6.0.16", "5.0.7", "6.1.240", "2.8.0"}) {
             assertRefused(facts("redis_version:7.0.15", "redis_version:" + old), old, "6.2");

@@ -98,27 +98,34 @@ class RequestParserTest {
     @Test
     void rubbishAndHugeLengthsAreRefusedInRedissWords() {
         assertEquals("ERR Protocol error: invalid multibulk length", wrong("*x\r\n"));
-        assertEquals("ERR Protocol error: invalid multibulk length", wrong("*1000000\r\n"));
+        assertEquals("ERR Protocol error: invalid multibulk length" + allowed(1 << 20), wrong("*1000000\r\n"));
         assertEquals("ERR Protocol error: invalid multibulk length", wrong("*99999999999999999999\r\n"));
         assertEquals("ERR Protocol error: expected '$', got 'P'", wrong("*1\r\nPING\r\n"));
         assertEquals("ERR Protocol error: invalid bulk length", wrong("*1\r\n$-1\r\n"));
-        assertEquals("ERR Protocol error: invalid bulk length", wrong("*1\r\n$536870912\r\n"));
-        assertEquals("ERR Protocol error: too big inline request", wrong("x".repeat(65_537)));
-        assertEquals("ERR Protocol error: too big mbulk count string", wrong("*" + "1".repeat(65_537)));
+        assertEquals("ERR Protocol error: invalid bulk length" + allowed(1 << 20), wrong("*1\r\n$536870912\r\n"));
+        assertEquals(
+                "ERR Protocol error: too big inline request; a line may have 65536 bytes", wrong("x".repeat(65_537)));
+        assertEquals(
+                "ERR Protocol error: too big mbulk count string; a line may have 65536 bytes",
+                wrong("*" + "1".repeat(65_537)));
     }
 
     @Test
     void clientsWithoutATokenSendOnlySmallRequests() {
         ByteBuf many = bytes("*1000\r\n");
         assertEquals(
-                "ERR Protocol error: unauthenticated multibulk length",
+                "ERR Protocol error: unauthenticated multibulk length" + allowed(16 << 10),
                 assertThrows(ErrorReply.class, () -> new RequestParser().parse(many, false))
                         .text());
         ByteBuf large = bytes("*2\r\n$4\r\nAUTH\r\n$20000\r\n");
         assertEquals(
-                "ERR Protocol error: unauthenticated bulk length",
+                "ERR Protocol error: unauthenticated bulk length" + allowed(16 << 10),
                 assertThrows(ErrorReply.class, () -> new RequestParser().parse(large, false))
                         .text());
         assertNull(new RequestParser().parse(bytes("*2\r\n$4\r\nAUTH\r\n$2000\r\n"), false));
+    }
+
+    private static String allowed(int bytes) {
+        return "; a request may have " + bytes + " bytes, with 32 more counted for each argument";
     }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamSettings;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -257,6 +259,45 @@ class ConfigurationLoaderTest {
     @ValueSource(strings = {"127.0.0.1", "127.8.9.1", "::1", "localhost"})
     void loopbackNeedsNone(String host) {
         assertEquals(host, loadYaml("http.host: '" + host + "'").get(ConfigurationKey.HTTP_HOST));
+    }
+
+    @Test
+    void aFileThatWouldExhaustTheHeapIsRefusedInOneLine() {
+        assertTrue(refusal("#".repeat(4 << 20)).endsWith("is too large; allowed are 3 MiB"));
+        StringBuilder levels = new StringBuilder("l0: &l0 {");
+        IntStream.range(0, 2_000).forEach(key -> levels.append("k" + key + ": v, "));
+        for (int level = 1; level <= 7; level++) {
+            levels.append("}\nl" + level + ": &l" + level + " {");
+            for (int alias = 0; alias < 7; alias++) {
+                levels.append("a" + alias + ": *l" + (level - 1) + ", ");
+            }
+        }
+        assertTrue(refusal(levels + "}").endsWith("spelled out; allowed are 3 MiB"));
+        assertTrue(refusal("a: &a " + "x".repeat(100_000), "b: [" + "*a, ".repeat(100_000) + "]")
+                .contains("spelled out"));
+        assertTrue(refusal("? [a]", ": b").contains("key that isn't plain text"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"none, 120", "600, 50", "5, 1", "100000, 120"})
+    void aShardGetsItsShareOfTheUploadsOfTheCluster(String ofCluster, int ofShard) {
+        Configuration node = loadYaml(
+                "redis.url: redis://127.0.0.1",
+                "tier.url: file:///tier",
+                "cluster: {name: c, secret: " + "s".repeat(32) + ", uploads_per_minute: " + ofCluster + "}");
+        assertEquals(ofShard, node.ofShard(3, 1).get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE));
+    }
+
+    @Test
+    void aKeySetIsAFileOrAUrl() {
+        assertEquals(
+                URI.create("https://login.example/certs"),
+                loadYaml("auth.jwt.jwks: https://login.example/certs").jwtKeys());
+        assertEquals(
+                Path.of("keys.json").toUri(),
+                loadYaml("auth.jwt.jwks: keys.json").jwtKeys());
+        assertFalse(
+                refusal("auth.jwt.jwks: https://u:hunter2@login.example/certs").contains("hunter2"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.event.Limits;
 import dev.tidemark.http.Health.Status;
 import dev.tidemark.livelog.process.AppendOnlyFile;
@@ -41,6 +42,25 @@ class DiskWatchTest {
         look(watch, 120);
         assertEquals((24 + 16) * MIB / 3, leftBytes);
         assertTrue(watch.state().status() != Status.FAILING, watch.state().detail());
+    }
+
+    @Test
+    void aNetworkFileSystemGetsAWarning() {
+        DiskWatch.Disks mounted = new DiskWatch.Disks() {
+            @Override
+            public DiskWatch.Space of(Path directory) {
+                return new DiskWatch.Space(1L << 40, 1L << 40);
+            }
+
+            @Override
+            public String type(Path directory) {
+                return "nfs4";
+            }
+        };
+        DiskWatch watch = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, mounted);
+        watch.look();
+        assertEquals(Status.WARNING, watch.state().status());
+        assertTrue(watch.state().detail().contains("network file system (nfs4)"));
     }
 
     @Test
