@@ -724,7 +724,7 @@ components:
     view:
       name: view
       in: query
-      description: '`sealed` leaves out events whose place isn''t final yet. Only streams with an acceptance window have such events.'
+      description: '`sealed` leaves out events whose place isn''t final yet. Only streams with an acceptance window or with stripes have such events. In the view `live`, a rising range gives them last, marked `provisional`, in the order of their arrival.'
       schema: {type: string, enum: [live, sealed], default: live}
     control:
       name: control
@@ -860,7 +860,7 @@ components:
             type: {const: end}
             cursor: {$ref: '#/components/schemas/Cursor'}
             complete:
-              description: False if something that was asked for couldn't be given for now.
+              description: True if each event of the range that was acknowledged before the request was given, or lies in a gap. An answer that ends at its `limit` has covered the range up to its cursor.
               type: boolean
         - type: object
           description: The answer broke off.

@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredRequest;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,7 +94,7 @@ final class FoldVerticle extends VerticleBase {
     }
 
     void copySeam(LiveStream stream) {
-        context.runOnContext(nothing -> {
+        post(() -> {
             StreamFold fold = folds.get(stream.id());
             if (fold != null && !stream.isDeleted()) {
                 cycle.copySeam(fold);
@@ -166,7 +168,7 @@ final class FoldVerticle extends VerticleBase {
 
     /** Runs a task on the fold after a delay, unless the fold has stopped by then. */
     void later(long delayMs, Runnable task) {
-        context.runOnContext(nothing -> vertx.setTimer(delayMs, timer -> task.run()));
+        post(() -> vertx.setTimer(delayMs, timer -> task.run()));
     }
 
     /** Forgets a stream whose archive is gone. On the fold. */
@@ -319,14 +321,29 @@ final class FoldVerticle extends VerticleBase {
 
     private <T> Future<T> onFold(Consumer<Promise<T>> task) {
         Promise<T> promise = callers.promise();
-        context.runOnContext(nothing -> {
+        boolean posted = post(() -> {
             try {
                 task.accept(promise);
             } catch (RuntimeException failure) {
                 promise.tryFail(failure);
             }
         });
+        if (!posted) {
+            promise.tryFail(
+                    Problem.unavailable(Problem.Stored.NO, "the archive is closed: the server or its shard stops"));
+        }
         return promise.future();
+    }
+
+    /** Runs a task on the fold. False if the fold has stopped, and its workers take nothing any more. */
+    @CanIgnoreReturnValue
+    private boolean post(Runnable task) {
+        try {
+            context.runOnContext(nothing -> task.run());
+            return true;
+        } catch (RejectedExecutionException stopped) {
+            return false;
+        }
     }
 
     private static <T> void complete(Promise<T> promise, Callable<T> work) {

@@ -210,9 +210,10 @@ class AdoptionSimulation implements Simulation {
     private void read(SimulatedReaders readers) {
         // Readers are checked against what is there now, so nothing may come while they read.
         loop.drain();
-        switch (random.nextInt(4)) {
+        switch (random.nextInt(7)) {
             case 0 -> readers.tail();
             case 1 -> readers.poll();
+            case 2, 3, 4 -> readers.readSlowly();
             default -> readers.range();
         }
     }

@@ -89,7 +89,7 @@ class FoldWorkersTest {
 
     /** Who found the stream just before its deletion, and asks just after it: it isn't there, and nothing of ours has failed. */
     @Test
-    void whoComesAfterADeletionIsToldThatThereIsNoStream() throws Exception {
+    void aRequestAfterADeletionOrAStopIsToldTheReason() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
         KeeperWorld keepers = new KeeperWorld(Map.of());
         AtomicReference<ArchiveStreamStore> store = new AtomicReference<>();
@@ -121,6 +121,18 @@ class FoldWorkersTest {
                         Problem.Kind.NOT_FOUND,
                         assertInstanceOf(Problem.class, cause).kind());
             }
+
+            // A shard that is taken away stops its folds while requests are under way.
+            for (String deployment : vertx.deploymentIDs()) {
+                await(vertx.undeploy(deployment));
+            }
+            lanes.of(stream.id()).later(1, () -> {});
+            Future<Void> created = store.get().create(stream.id(), Map.of(), 2, null);
+            await(created.otherwiseEmpty());
+            Throwable refused = created.cause();
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertInstanceOf(Problem.class, refused).kind());
         } finally {
             await(vertx.close());
         }

@@ -169,6 +169,30 @@ final class Ledger {
         return names;
     }
 
+    /** Acknowledged events up to a position, lost ones included, in the order of their ids. */
+    List<String> ackedThrough(Position through) {
+        return List.copyOf(byId.headMap(through, true).values());
+    }
+
+    /**
+     * Each of the owed events was given, or is gone and lies in an announced gap.
+     *
+     * @param fromEarliest true if the reader needn't be told of events that have expired
+     */
+    void assertCovered(List<String> owed, Set<String> given, List<Gap> gaps, boolean fromEarliest, String who) {
+        for (String name : owed) {
+            if (given.contains(name) || (isExpired(name) && (fromEarliest || lost.contains(name)))) {
+                continue;
+            }
+            Position id = idOf(name);
+            boolean told =
+                    gaps.stream().anyMatch(gap -> gap.within(id.previous(), id).isPresent());
+            assertTrue(
+                    told && (lost.contains(name) || isExpired(name)),
+                    () -> who + " is complete without " + name + " " + id + "; told of " + gaps);
+        }
+    }
+
     /** What was given, without what was never acknowledged (that may be there) and without what may be lost (that may be there, too). */
     List<String> certain(List<String> given) {
         List<String> known = new ArrayList<>();

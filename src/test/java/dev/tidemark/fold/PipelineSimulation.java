@@ -19,7 +19,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogTrimmer;
-import dev.tidemark.read.StreamReads;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.stream.LiveStream;
@@ -93,7 +93,7 @@ class PipelineSimulation implements Simulation {
     private final OlderRedis olderRedis;
     private StreamFold fold;
     private Future<Position> folding = Future.succeededFuture(Position.ZERO);
-    private StreamReads reads;
+    private Reads reads;
     private Position watermark = Position.ZERO;
     private FakeLiveLog.Image image;
     private boolean redisDisturbed;
@@ -168,7 +168,8 @@ class PipelineSimulation implements Simulation {
         return new StreamFold(world.liveStream(), world.archive);
     }
 
-    private StreamReads newReads() {
+    /** The reads of a process; a test that breaks them on purpose gives others. */
+    Reads newReads() {
         return SimulatedReads.of(
                 name -> world.liveStream(), stream -> readable(world.archive), world.liveLog, loop, world.clock);
     }
@@ -187,7 +188,7 @@ class PipelineSimulation implements Simulation {
         olderRedis.step();
         prune();
         tier.step();
-        switch (random.nextInt(28)) {
+        switch (random.nextInt(32)) {
             case 0, 1, 2, 3, 4, 5 -> append();
             case 6, 7, 8 -> pass(random.nextInt(random.nextInt(10) == 0 ? 4_000 : 60));
             case 9, 10, 11 -> fold();
@@ -204,6 +205,7 @@ class PipelineSimulation implements Simulation {
             case 24 -> unanswered();
             case 25 -> disk();
             case 26 -> memory();
+            case 27, 28, 29, 30 -> readers.readSlowly();
             default -> others();
         }
     }

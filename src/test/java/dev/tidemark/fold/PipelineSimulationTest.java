@@ -4,8 +4,10 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.fold.FrontierOfTheStart.Fault;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.livelog.LiveLogTrimmer;
+import dev.tidemark.read.Reads;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -57,6 +59,26 @@ class PipelineSimulationTest {
                 };
             }
         });
+    }
+
+    @Test
+    void aReadThatLeavesOutEventsWhichBecameFinalMeanwhileIsFound() {
+        Simulation.assertFoundSoon(
+                "a read that ends early", "is complete without", seed -> with(seed, Fault.ENDS_EARLY));
+    }
+
+    @Test
+    void aReadThatNeverEndsIsFound() {
+        Simulation.assertFoundSoon("an endless read", "empty pages", seed -> with(seed, Fault.NEVER_ENDS));
+    }
+
+    private static PipelineSimulation with(long seed, Fault fault) {
+        return new PipelineSimulation(seed) {
+            @Override
+            Reads newReads() {
+                return FrontierOfTheStart.in(super.newReads(), world().liveStream(), fault);
+            }
+        };
     }
 
     @Test

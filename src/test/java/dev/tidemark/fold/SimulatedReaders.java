@@ -36,6 +36,7 @@ final class SimulatedReaders {
     private final Ledger ledger;
     private final SimulatedLoop loop;
     private final List<Poller> pollers;
+    private final List<PausedReader> paused = new ArrayList<>();
     private LiveStream stream;
     private Reads reads;
     private boolean disturbed;
@@ -52,6 +53,7 @@ final class SimulatedReaders {
     void restarted(LiveStream newStream, Reads newReads) {
         stream = newStream;
         reads = newReads;
+        paused.clear();
     }
 
     /** Whether answers may fail or be incomplete from now on. */
@@ -221,6 +223,22 @@ final class SimulatedReaders {
         return names;
     }
 
+    // ---- readers that pause
+
+    /** Begins a read, or lets one that was begun earlier take some pages. */
+    void readSlowly() {
+        if (paused.isEmpty() || (paused.size() < 4 && random.nextBoolean())) {
+            if (stream.snapshot().isOpen()) {
+                paused.add(new PausedReader(random, ledger, stream, reads, this::attempt));
+            }
+        } else {
+            PausedReader reader = paused.get(random.nextInt(paused.size()));
+            if (reader.read(random.nextBoolean() ? 1 + random.nextInt(3) : Integer.MAX_VALUE)) {
+                paused.remove(reader);
+            }
+        }
+    }
+
     // ---- pollers
 
     void poll() {
@@ -229,6 +247,7 @@ final class SimulatedReaders {
 
     /** At the end all pollers get what they haven't got. */
     void settle() {
+        paused.forEach(reader -> assertTrue(reader.read(Integer.MAX_VALUE), () -> reader + " doesn't end"));
         for (Poller poller : pollers) {
             while (poller.poll(1 + random.nextInt(5))) {
                 loop.drain();

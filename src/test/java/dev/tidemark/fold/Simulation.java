@@ -51,12 +51,23 @@ public interface Simulation {
 
     /** Fails if a bug that somebody has built in isn't found. */
     static void assertFound(String bug, LongFunction<? extends Simulation> broken) {
-        for (long seed = 1; seed <= SEEDS_TO_FIND; seed++) {
+        assertFound(bug, "", SEEDS_TO_FIND, broken);
+    }
+
+    /** Like {@link #assertFound}, with half as many seeds, and by the check whose message has {@code symptom}. */
+    static void assertFoundSoon(String bug, String symptom, LongFunction<? extends Simulation> broken) {
+        assertFound(bug, symptom, SEEDS_TO_FIND / 2, broken);
+    }
+
+    private static void assertFound(String bug, String symptom, int seeds, LongFunction<? extends Simulation> broken) {
+        for (long seed = 1; seed <= seeds; seed++) {
             try {
                 broken.apply(seed).run(STEPS);
             } catch (AssertionError | RuntimeException found) {
-                System.out.println(bug + " is found by seed " + seed + ": " + found.getMessage());
-                return;
+                if (String.valueOf(found.getMessage()).contains(symptom)) {
+                    System.out.println(bug + " is found by seed " + seed + ": " + found.getMessage());
+                    return;
+                }
             }
         }
         fail(bug + " isn't found");

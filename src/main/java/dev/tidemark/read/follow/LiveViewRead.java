@@ -14,6 +14,7 @@ import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the provisional events of one moment to a read in the live view. A rising read gives them last, in the order of arrival. A falling
@@ -22,18 +23,25 @@ import java.util.List;
 public final class LiveViewRead {
     private LiveViewRead() {}
 
-    /** A rising read: first all final events, then the provisional events that had arrived by then. */
+    /**
+     * A rising read. Covers the stream up to the newest event at its start, however long the reader pauses: first the events that are final
+     * by now, in id order, then the provisional ones.
+     */
     public static final class Rising implements PagedRead {
         private final StreamSource source;
         private final MergeRead merge;
         private final Position bound;
-        /** The snapshot that has the provisional events; the same for all their pages. */
-        private StreamSnapshot snapshot = new StreamSnapshot(List.of());
 
-        private boolean behind;
-        private ReaderPlace place = ReaderPlace.at(Position.ZERO);
+        /** The snapshot that has the provisional events, the same for all their pages; null while final events are read. */
+        private @Nullable StreamSnapshot snapshot;
 
-        /** @param bound events above this position aren't given */
+        /** The place among the provisional events; null if the cursor is that of the final events. */
+        private @Nullable ReaderPlace place;
+
+        /**
+         * @param merge reads the final events, up to the end of the range that must be covered
+         * @param bound events above this position aren't given
+         */
         public Rising(StreamSource source, MergeRead merge, Position bound) {
             this.source = source;
             this.merge = merge;
@@ -42,57 +50,69 @@ public final class LiveViewRead {
 
         @Override
         public Future<MergePage> next(int eventsMax, long bytesMax) {
-            if (behind) {
-                return Future.succeededFuture(arrivals(eventsMax, bytesMax));
+            if (snapshot != null && place != null) {
+                return Future.succeededFuture(arrivals(snapshot, place, eventsMax, bytesMax));
             }
-            return merge.next(eventsMax, bytesMax).compose(page -> {
-                if (page.end() != MergePage.End.REACHED || !begin()) {
-                    return Future.succeededFuture(page);
-                }
-                // The merge-read has nothing more up to this snapshot's frontier.
-                return Future.succeededFuture(page.notTheLast());
-            });
+            return merge.next(eventsMax, bytesMax)
+                    .map(page -> page.end() != MergePage.End.REACHED || merge.isDone() ? page : atFrontier(page));
         }
 
-        /** True if there may be provisional events to give. */
-        private boolean begin() {
+        /** Goes on after the page that has reached the frontier, while the range has more. */
+        private MergePage atFrontier(MergePage page) {
             StreamSnapshot now = source.snapshot();
-            if (!now.isOpen() || !now.tail().isAfter(now.frontier())) {
-                return false;
+            if (!now.isOpen() || now.end().isAfter(merge.cursor())) {
+                // More events have become final meanwhile, so the merge-read goes on with those.
+                return page.notTheLast();
             }
-            place = merge.place(merge.cursor()).among(now);
-            // Otherwise some arrivals have become final meanwhile, so the merge-read goes on with those.
-            behind = now.coversArrivals(place.floors(), place.through());
-            snapshot = behind ? now : snapshot;
-            return true;
+            ReaderPlace reached = merge.place(merge.cursor()).among(now);
+            if (!now.coversArrivals(reached.floors(), reached.through())) {
+                return new MergePage(page.events(), page.gaps(), MergePage.End.AWAY, false);
+            }
+            snapshot = now;
+            place = reached;
+            return page.notTheLast();
         }
 
-        private MergePage arrivals(int eventsMax, long bytesMax) {
-            ArrivalPage next = ArrivalPage.after(source.generation(), snapshot, place, bound, eventsMax, bytesMax);
-            List<Gap> gaps = source.lossAtStart(place.through(), next.place().through());
-            place = next.place();
-            return new MergePage(next.events(), gaps, next.more() ? MergePage.End.MORE : MergePage.End.REACHED, true);
+        private MergePage arrivals(StreamSnapshot of, ReaderPlace after, int eventsMax, long bytesMax) {
+            ArrivalPage next = ArrivalPage.after(source.generation(), of, after, bound, eventsMax, bytesMax);
+            if (next.more()) {
+                place = next.place();
+                return new MergePage(next.events(), List.of(), MergePage.End.MORE, true);
+            }
+            // Arrival floors would hide the events above the bound from a reader that goes on from the last cursor.
+            place = bound.isBefore(of.tail()) ? null : next.place();
+            return new MergePage(
+                    next.events(), source.lossAtStart(after.through(), bound), MergePage.End.REACHED, true);
         }
 
         @Override
         public Cursor cursor(Position max) {
-            return behind && !max.isBefore(place.through()) ? place.cursor(source.generation()) : merge.cursor(max);
+            return place == null ? merge.cursor(max) : place.cursor(source.generation());
         }
     }
 
     /** A falling read: first the provisional events from the start of the read, newest first, then the final ones. */
     public static final class Falling implements PagedRead {
         private final PagedRead merge;
-        private final Generation generation;
+        private final StreamSource source;
         private final List<Slice> provisional;
+        private final Position frontier;
         private int left;
+
+        /** The position above which everything was given or announced. */
+        private Position reached;
 
         /**
          * @param provisional each event in a slice of its own, in id order
+         * @param frontier the position above which the range isn't final
+         * @param through the upper end of the range; the frontier if only final events are read
          * @param merge the read of the final events
          */
-        public Falling(Generation generation, List<Slice> provisional, PagedRead merge) {
-            this.generation = generation;
+        public Falling(
+                StreamSource source, List<Slice> provisional, Position frontier, Position through, PagedRead merge) {
+            this.source = source;
+            this.frontier = frontier;
+            reached = through;
             this.provisional = provisional;
             this.merge = merge;
             left = provisional.size();
@@ -101,7 +121,10 @@ public final class LiveViewRead {
         @Override
         public Future<MergePage> next(int eventsMax, long bytesMax) {
             if (left == 0) {
-                return merge.next(eventsMax, bytesMax);
+                List<Gap> gaps = pass(frontier);
+                return gaps.isEmpty()
+                        ? merge.next(eventsMax, bytesMax)
+                        : Future.succeededFuture(new MergePage(List.of(), gaps, MergePage.End.MORE, true));
             }
             int first = left;
             long room = bytesMax;
@@ -110,19 +133,28 @@ public final class LiveViewRead {
                 Slice slice = provisional.get(first);
                 room -= slice.jsonBytes();
             }
+            Generation generation = source.generation();
             ChunkBuilder page = ChunkBuilder.inGivenOrder(generation, Math.max(1, left - first), 4 << 10);
             for (Slice slice : provisional.subList(first, left)) {
                 page.addGiven(slice.chunk(), slice.from(), new Cursor(generation, slice.first()).bytes(), true);
             }
             left = first;
-            return Future.succeededFuture(
-                    new MergePage(List.of(page.view().slice()), List.of(), MergePage.End.MORE, true));
+            List<Gap> gaps =
+                    pass(left == 0 ? frontier : provisional.get(left).first().previous());
+            return Future.succeededFuture(new MergePage(List.of(page.view().slice()), gaps, MergePage.End.MORE, true));
+        }
+
+        /** Moves down to {@code to}. Returns what the start found missing on the way. */
+        private List<Gap> pass(Position to) {
+            List<Gap> gaps = source.lossAtStart(to, reached);
+            reached = Position.min(reached, to);
+            return gaps;
         }
 
         @Override
         public Cursor cursor(Position max) {
             boolean among = left > 0 && left < provisional.size();
-            return among ? new Cursor(generation, provisional.get(left).first()) : merge.cursor(max);
+            return among ? source.cursor(provisional.get(left).first()) : merge.cursor(max);
         }
     }
 }

@@ -67,6 +67,10 @@ public final class StreamSubscription implements Subscription {
     private boolean paused;
     private boolean reading;
     private boolean skipping;
+
+    /** True from the end of the history until the subscriber has the provisional events too, and is told so. */
+    private boolean caughtUpIsDue;
+
     private @Nullable MergePage held;
 
     private boolean waiting;
@@ -205,11 +209,22 @@ public final class StreamSubscription implements Subscription {
             case AWAY -> waitAWhile();
             case REACHED -> {
                 enter(State.FOLLOWING);
-                subscriber.caughtUp(cursor());
+                StreamSnapshot snapshot = source.snapshot();
+                caughtUpIsDue = true;
+                if (!givesOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
+                    tellCaughtUp();
+                }
                 if (!isClosed()) {
                     feed.request();
                 }
             }
+        }
+    }
+
+    private void tellCaughtUp() {
+        if (caughtUpIsDue && !isClosed()) {
+            caughtUpIsDue = false;
+            subscriber.caughtUp(cursor());
         }
     }
 
@@ -326,7 +341,10 @@ public final class StreamSubscription implements Subscription {
             }
             if (next.more()) {
                 feed.request();
-            } else if (arrivals.seals(snapshot.frontier())) {
+                return;
+            }
+            tellCaughtUp();
+            if (!isClosed() && arrivals.seals(snapshot.frontier())) {
                 subscriber.sealed(snapshot.frontier());
             }
         }
@@ -356,6 +374,7 @@ public final class StreamSubscription implements Subscription {
                     arrivals.hasAll(snapshot);
                     delivery.give(new Gap(from, Position.max(from, snapshot.tail()), Gap.Reason.SKIPPED));
                     delivery.movedTo(snapshot.frontier());
+                    tellCaughtUp();
                 } else if (writable) {
                     delivery.give(List.of(), List.of(merge.skipTo(snapshot)), merge);
                 }

@@ -64,6 +64,11 @@ public final class MergeRead implements PagedRead {
         return given;
     }
 
+    /** True if the whole range was read. False at the frontier, while the range goes further. */
+    public boolean isDone() {
+        return !position.isBefore(through);
+    }
+
     @Override
     public Cursor cursor(Position max) {
         return place(Position.min(given, max)).cursor(source.generation());

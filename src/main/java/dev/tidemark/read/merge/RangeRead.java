@@ -15,7 +15,10 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** Reads a checked range page by page, up to its limit. Leaves out events that are acknowledged after the start. */
+/**
+ * Reads a checked range page by page, up to its limit. The range that must be covered is fixed at the start: up to the newest acknowledged
+ * event in the live view, and up to the frontier in the sealed view. The read is complete only if it has covered that range.
+ */
 public final class RangeRead implements Reads.Scan {
     private final StreamSource source;
     private final ReadPace pace;
@@ -24,16 +27,27 @@ public final class RangeRead implements Reads.Scan {
     private final Position cursorMax;
 
     private final boolean empty;
+
+    /** False if the start couldn't see all events of the range, because a part was away. */
+    private final boolean known;
+
     private long limit;
 
     private RangeRead(
-            StreamSource source, ReadPace pace, PagedRead read, Position cursorMax, long limit, boolean empty) {
+            StreamSource source,
+            ReadPace pace,
+            PagedRead read,
+            Position cursorMax,
+            long limit,
+            boolean empty,
+            boolean known) {
         this.source = source;
         this.pace = pace;
         this.read = read;
         this.cursorMax = cursorMax;
         this.limit = limit;
         this.empty = empty;
+        this.known = known;
     }
 
     /**
@@ -60,7 +74,7 @@ public final class RangeRead implements Reads.Scan {
 
     private static Future<Reads.Scan> start(StreamSource source, ReadPace pace, ReadRequest request, ReadRange range) {
         if (range.isEmpty()) {
-            return Future.succeededFuture(of(source, pace, request, range));
+            return Future.succeededFuture(of(source, source.snapshot(), pace, request, range));
         }
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
@@ -70,12 +84,13 @@ public final class RangeRead implements Reads.Scan {
             Future<Void> reached = range.start() == ReadRange.Start.CURSOR && opened
                     ? checkReached(source, snapshot, range.after())
                     : Future.succeededFuture();
-            return reached.compose(v -> scan(source, pace, request, range));
+            return reached.compose(v -> scan(source, snapshot, pace, request, range));
         });
     }
 
-    private static Future<Reads.Scan> scan(StreamSource source, ReadPace pace, ReadRequest request, ReadRange range) {
-        Reads.Scan scan = of(source, pace, request, range);
+    private static Future<Reads.Scan> scan(
+            StreamSource source, StreamSnapshot snapshot, ReadPace pace, ReadRequest request, ReadRange range) {
+        Reads.Scan scan = of(source, snapshot, pace, request, range);
         boolean minds = range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
         List<Gap> removed = minds ? source.removed(range.after(), range.through()) : List.of();
         return removed.isEmpty()
@@ -109,8 +124,8 @@ public final class RangeRead implements Reads.Scan {
                 .with("cursor", source.cursor(snapshot.tail()).toString());
     }
 
-    private static RangeRead of(StreamSource source, ReadPace pace, ReadRequest request, ReadRange range) {
-        StreamSnapshot snapshot = source.snapshot();
+    private static RangeRead of(
+            StreamSource source, StreamSnapshot snapshot, ReadPace pace, ReadRequest request, ReadRange range) {
         boolean byTimes = request.fromMs() != null || request.toMs() != null;
         if (byTimes && !snapshot.tail().equals(Position.ZERO) && !hasTimes(source, snapshot)) {
             throw Problem.badParameter(
@@ -119,22 +134,35 @@ public final class RangeRead implements Reads.Scan {
                             + source.generation().idText(snapshot.tail())
                             + "); read by position, with 'after' or 'before'");
         }
-        Position tail = snapshot.isOpen() ? snapshot.end() : Position.MAX;
-        Position through = Position.min(range.through(), tail);
+        Position finalEnd = snapshot.isOpen() ? snapshot.end() : source.watermark();
+        boolean withProvisional = request.view() == View.LIVE
+                && snapshot.isOpen()
+                && Position.min(range.through(), snapshot.tail()).isAfter(finalEnd);
+        Position end = withProvisional ? snapshot.tail() : finalEnd;
+        Position through = Position.min(range.through(), end);
+        boolean known = snapshot.isOpen() || !range.through().isAfter(finalEnd);
         boolean earliest = range.start() == ReadRange.Start.EARLIEST;
-        boolean withProvisional = request.view() == View.LIVE && range.through().isAfter(tail);
         PagedRead read;
+        Position cursorMax = Position.MAX;
         if (request.descending()) {
-            Position before = through.equals(Position.MAX) ? Position.MAX : through.next();
+            Position before = Position.min(range.through(), finalEnd).next();
             List<Slice> provisional = withProvisional ? provisional(snapshot, range) : List.of();
+            known &= !withProvisional || snapshot.covers(finalEnd);
             read = new LiveViewRead.Falling(
-                    source.generation(), provisional, new ReverseRead(source, before, range.after(), earliest));
+                    source,
+                    provisional,
+                    Position.max(finalEnd, range.after()),
+                    through,
+                    new ReverseRead(source, before, range.after(), earliest));
         } else {
             MergeRead merge = new MergeRead(source, range.place(), earliest, through);
             read = withProvisional ? new LiveViewRead.Rising(source, merge, range.through()) : merge;
+            if (range.start() == ReadRange.Start.TIME && !range.after().isBefore(end)) {
+                // No reader can have reached that time yet.
+                cursorMax = finalEnd;
+            }
         }
-        boolean byTime = !request.descending() && range.start() == ReadRange.Start.TIME;
-        return new RangeRead(source, pace, read, byTime ? tail : Position.MAX, request.limit(), range.isEmpty());
+        return new RangeRead(source, pace, read, cursorMax, request.limit(), range.isEmpty(), known);
     }
 
     /** False if the ids of an adopted stream are no times. */
@@ -159,7 +187,17 @@ public final class RangeRead implements Reads.Scan {
         if (empty || limit == 0) {
             return Future.succeededFuture(page(new MergePage(List.of(), List.of(), MergePage.End.MORE, true)));
         }
-        return read.next((int) Math.min(eventsMax, limit), bytesMax).map(this::page);
+        return read.next((int) Math.min(eventsMax, limit), bytesMax).map(page -> page(known ? page : unproven(page)));
+    }
+
+    /** Marks a page that borders on the part which the start couldn't see. That is the last page of a rising read. */
+    private MergePage unproven(MergePage page) {
+        if (read instanceof LiveViewRead.Falling) {
+            return new MergePage(page.events(), page.gaps(), page.end(), false);
+        }
+        return page.end() == MergePage.End.MORE
+                ? page
+                : new MergePage(page.events(), page.gaps(), MergePage.End.AWAY, false);
     }
 
     private ReadPage page(MergePage page) {

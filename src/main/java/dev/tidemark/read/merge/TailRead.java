@@ -76,7 +76,12 @@ public final class TailRead {
         source.gave(Place.MEMORY, held);
         int missing = n - held;
         StartLoss loss = source.stream().lossAtStart();
+        // Events between the frontier and a higher floor are in neither part of the cut.
+        boolean joins = missing == 0
+                || !cut.floor.isAfter(cut.end.through())
+                || cut.end.floors().isEmpty();
         boolean whole = complete
+                && joins
                 && (loss == null || isAbove(loss.through(), events, n))
                 && (events.isEmpty()
                         || source.stream()
