@@ -19,6 +19,11 @@ public record Gap(
         String reason,
         @Nullable String earliest,
         long events) {
+    /** A gap whose size isn't known. */
+    public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest) {
+        this(from, to, reason, earliest, 0);
+    }
+
     static Gap of(JsonFields fields) {
         return new Gap(
                 fields.text("from"),

@@ -99,6 +99,16 @@ public final class ServerProcess implements AutoCloseable {
         return of(data, builder);
     }
 
+    /** Starts another build, such as that of a release, and doesn't wait. */
+    public static ServerProcess launchJar(String jar, Path data, Map<String, String> environment, String... words) {
+        List<String> command = new ArrayList<>(List.of(java(), "-XX:TieredStopAtLevel=1", "-jar", jar));
+        command.addAll(List.of(words));
+        command.addAll(List.of("--data", data.toString()));
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
+        return of(data, builder);
+    }
+
     /** Starts a server by a command of one's own and doesn't wait. */
     static ServerProcess of(Path data, ProcessBuilder builder) {
         try {

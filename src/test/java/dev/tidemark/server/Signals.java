@@ -3,11 +3,11 @@ package dev.tidemark.server;
 import java.io.IOException;
 
 /** Sends signals that Java can't send. */
-final class Signals {
+public final class Signals {
     private Signals() {}
 
     /** @param name such as {@code STOP} or {@code CONT} */
-    static void send(String name, long pid) throws IOException, InterruptedException {
+    public static void send(String name, long pid) throws IOException, InterruptedException {
         int exit = new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid)
                 .start()
                 .waitFor();

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Data directories of all releases. {@code packaging/sample} has made them, with the numbers from 1 to 1,000 in each stream. */
+/** A data directory from before the first release, with the numbers from 1 to 1,000 in each stream. {@code SamplesIT} has the releases. */
 class UpgradeIT {
     @TempDir
     Path folder;
 
     static List<Path> releases() throws IOException {
         try (Stream<Path> files = Files.list(Path.of("src/test/resources/releases"))) {
-            return files.sorted().toList();
+            return files.filter(Files::isRegularFile).sorted().toList();
         }
     }
 

@@ -70,7 +70,11 @@ final class ServerMetrics extends Meters {
                     keepers,
                     group -> group.refused(reason));
         }
-
+        counter(
+                "tidemark.memory.refused",
+                "Appends that Redis refused because it is over its memory limit",
+                keepers,
+                group -> group.refused(RefusedFor.REDIS_MEMORY));
         counter("tidemark.late.rescued", "Late events that were stored and marked", keepers, KeeperGroup::lateRescued);
         counter(
                 "tidemark.times.refused",
