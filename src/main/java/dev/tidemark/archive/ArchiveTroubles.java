@@ -4,6 +4,7 @@ import dev.tidemark.event.id.StreamId;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -35,7 +36,31 @@ public final class ArchiveTroubles {
 
     private final List<Trouble> troubles = new CopyOnWriteArrayList<>();
 
+    /** Damaged files that were put aside, by stream. They are named until somebody removes them, also after a restart. */
+    private final Map<StreamId, List<String>> aside = new ConcurrentHashMap<>();
+
     public ArchiveTroubles() {}
+
+    /** Takes the names of a stream's damaged files that were put aside, as a look at its folder found them. */
+    public void putAside(StreamId stream, List<String> files) {
+        if (files.isEmpty()) {
+            aside.remove(stream);
+        } else {
+            aside.put(stream, files);
+        }
+    }
+
+    /** A warning that names a file that was put aside; empty if there is none. */
+    public String asideWarning() {
+        int count = aside.values().stream().mapToInt(List::size).sum();
+        return aside.entrySet().stream()
+                .findAny()
+                .map(stream -> "the damaged file " + stream.getValue().get(0) + " of "
+                        + stream.getKey().name()
+                        + " was put aside" + (count > 1 ? ", and " + (count - 1) + " more" : "")
+                        + "; readers are told of a gap if events are missing; remove the file to end this warning")
+                .orElse("");
+    }
 
     /** All known troubles, oldest first. */
     public List<Trouble> all() {
@@ -102,6 +127,7 @@ public final class ArchiveTroubles {
 
     public void forget(StreamId stream) {
         forget(stream, trouble -> true);
+        aside.remove(stream);
     }
 
     private void forget(StreamId stream, Predicate<Trouble> which) {

@@ -22,13 +22,18 @@ public final class NodeHealth implements Health {
     private final Node node;
     private final Supplier<String> ownMetrics;
     private final Supplier<String> trouble;
+    private final Supplier<List<String>> access;
     private final Clock clock;
+    /** Time since which access has warnings; 0 while it has none. */
+    private volatile long accessSinceMs;
+
     private volatile Check cluster;
 
     /**
      * @param served the shards that are here at each moment
      * @param ownMetrics gives the figures of the process; blocks
      * @param trouble gives the reason why other nodes can't forward to this one; empty if there is none
+     * @param access gives the warnings about tokens, keys and certificates
      */
     public NodeHealth(
             Vertx vertx,
@@ -36,12 +41,14 @@ public final class NodeHealth implements Health {
             Node node,
             Supplier<String> ownMetrics,
             Supplier<String> trouble,
+            Supplier<List<String>> access,
             Clock clock) {
         this.vertx = vertx;
         this.served = served;
         this.node = node;
         this.ownMetrics = ownMetrics;
         this.trouble = trouble;
+        this.access = access;
         this.clock = clock;
         cluster = new Check("cluster", Status.OK, "", clock.wallMs());
     }
@@ -62,6 +69,11 @@ public final class NodeHealth implements Health {
             worst.putIfAbsent(name, new Check(name, Status.OK, "", cluster.sinceMs()));
         }
         worst.put("cluster", cluster());
+        List<String> warnings = access.get();
+        accessSinceMs = warnings.isEmpty() ? 0 : accessSinceMs == 0 ? clock.wallMs() : accessSinceMs;
+        if (!warnings.isEmpty()) {
+            worst.put("access", new Check("access", Status.WARNING, String.join("; ", warnings), accessSinceMs));
+        }
         return List.copyOf(worst.values());
     }
 

@@ -19,6 +19,7 @@ public final class KeeperCounters {
     public final LongAdder lateRescued = new LongAdder();
     public final LongAdder timesRefused = new LongAdder();
     public final LongAdder quarantined = new LongAdder();
+    public final StuckStripes stuck = new StuckStripes();
     final LongAdder payloadsMoved = new LongAdder();
     private final Map<RefusedFor, LongAdder> refused = new EnumMap<>(RefusedFor.class);
     /** The last refusals that an operator should know, by kind. */

@@ -291,6 +291,11 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         return first(keeper -> keeper.loop.trouble());
     }
 
+    /** See {@link StuckStripes#trouble}. */
+    public String stuck() {
+        return counters.stuck.trouble(clock.monotonicNs());
+    }
+
     /** An unexpected failure of a keeper in the last minutes; empty if there was none. */
     public String brokeDownLately() {
         return first(Keeper::brokeDownLately);

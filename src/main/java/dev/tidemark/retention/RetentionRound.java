@@ -10,11 +10,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.Set;
 
 /**
  * One round over the streams that have changed or whose time has come. Folds what is due, and notes when to look again. So a round costs
@@ -32,10 +31,20 @@ final class RetentionRound {
      */
     static final long IN_VAIN_LOOK_MS = 5_000;
 
+    /** Wait for a fold that is due, after which health warns. */
+    static final long BEHIND_MS = 20_000;
+
     private final Folds folds;
     private final RetentionBeat beat;
     private final Clock clock;
-    private final Set<LiveStream> asked = new HashSet<>();
+    /** Streams that wait for the fold, the longest first, each with the time when the fold was asked. */
+    private final Map<LiveStream, Long> asked = new LinkedHashMap<>();
+
+    /** Any thread reads. */
+    private volatile Backlog backlog = new Backlog(0, 0);
+
+    private record Backlog(int streams, long sinceNs) {}
+
     /**
      * Streams with something to fold, and the time when that was first seen. The ids don't tell the age, because they may be ahead of a
      * wall clock that was set back.
@@ -96,7 +105,20 @@ final class RetentionRound {
         Collection<LiveStream> due = due();
         due.forEach(stream -> look(stream, true));
         changed.forEach(stream -> look(stream, false));
+        backlog = new Backlog(
+                asked.size(), asked.isEmpty() ? 0 : asked.values().iterator().next());
         return !due.isEmpty() || !changed.isEmpty();
+    }
+
+    /** A warning if folds are far behind; empty otherwise. Any thread. */
+    String warning() {
+        Backlog now = backlog;
+        long waitedMs = (clock.monotonicNs() - now.sinceNs) / 1_000_000;
+        return now.streams == 0 || waitedMs < BEHIND_MS
+                ? ""
+                : "folds are behind: " + now.streams + (now.streams == 1 ? " stream waits" : " streams wait")
+                        + ", the first since " + waitedMs / 1_000
+                        + " s beyond fold_max_lag; their events stay in Redis meanwhile";
     }
 
     private void look(LiveStream stream, boolean timeHasCome) {
@@ -104,7 +126,7 @@ final class RetentionRound {
             waiting.remove(stream);
             return;
         }
-        if (asked.contains(stream)) {
+        if (asked.containsKey(stream)) {
             return;
         }
         FoldStatus status = folds.status(stream);
@@ -117,7 +139,7 @@ final class RetentionRound {
         boolean closedAndDue = timeHasCome && !open;
         long leftMs = leftMs(stream, status);
         if (closedAndDue || leftMs <= 0 || beat.isDue(stream, status)) {
-            asked.add(stream);
+            asked.put(stream, clock.monotonicNs());
             long lastOrdinal = stream.snapshot().lastOrdinal();
             Future<?> fold = open && beat.foldsAtOnce() ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {

@@ -136,6 +136,11 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         round.run(open);
     }
 
+    /** A warning if folds are far behind; empty otherwise. Any thread. */
+    public String warning() {
+        return round.warning();
+    }
+
     /** Looks at a stream after a while. A stream that nobody has opened is then opened, folded and trimmed. Any thread. */
     public void lookIn(LiveStream stream, long delayMs) {
         context.runOnContext(nothing -> round.lookIn(stream, delayMs));

@@ -89,7 +89,7 @@ public final class Assembly implements ArchivedState {
     final ArchiveStreamStore store;
     public final AdoptedSources sources;
     public final StreamDirectory streams;
-    final RetentionVerticle retention;
+    public final RetentionVerticle retention;
     public final StreamReads reads;
     public final Audits audits;
     public final DiskWatch disk;
@@ -243,6 +243,11 @@ public final class Assembly implements ArchivedState {
                 found.live().appendOnlyFile(),
                 keepers::diskRoom,
                 DiskWatch.Space::of);
+    }
+
+    /** Warnings about tokens, keys and certificates. Any thread. */
+    public List<String> accessWarnings() {
+        return edges.warnings();
     }
 
     /** Takes appends, and manages streams. */

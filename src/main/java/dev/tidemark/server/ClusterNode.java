@@ -40,6 +40,7 @@ final class ClusterNode implements Service {
     private static final long SHARDS_NS = 10_000_000_000L;
 
     private final Vertx vertx;
+    private final Vertx forHeartbeats = Server.vertx(1);
     private final Configuration configuration;
     private final Clock clock;
 
@@ -62,6 +63,7 @@ final class ClusterNode implements Service {
         shards = new LocalShards(vertx, configuration, clock);
         steps = new StartSteps(vertx);
         callers = CallerContext.of(vertx);
+        steps.undoBy(() -> callers.here(forHeartbeats.close()));
         steps.undoBy(shards::close);
 
         name = name(configuration.get(ConfigurationKey.CLUSTER_NODE));
@@ -91,8 +93,7 @@ final class ClusterNode implements Service {
                 .map(steps.next("warming up"))
                 .compose(locked -> shards.rehearse(locked.id()))
                 .compose(steps::unlessStopping)
-                .compose(rehearsed -> HeartbeatThread.start(vertx))
-                .onSuccess(heartbeat -> steps.undoBy(heartbeat::close))
+                .compose(rehearsed -> HeartbeatThread.start(forHeartbeats, vertx))
                 .map(steps.next("joining the cluster in Redis and in the tier"))
                 .compose(this::newNode)
                 .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports))));
@@ -187,7 +188,13 @@ final class ClusterNode implements Service {
         shards.lookAtDisk();
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
         Health health = new NodeHealth(
-                vertx, shards.served(), node, new ProcessMetrics(edges.view())::scrape, () -> untrusted, clock);
+                vertx,
+                shards.served(),
+                node,
+                new ProcessMetrics(edges.view())::scrape,
+                () -> untrusted,
+                edges::warnings,
+                clock);
         NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
         return new Ports(
                 edges, new Backend(streams, streams, streams, health), Edges.httpOptions(configuration), trust);

@@ -20,8 +20,7 @@ import java.util.function.Supplier;
  * @param main the instance of everything else
  */
 record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe probe) {
-    static Future<HeartbeatThread> start(Vertx main) {
-        Vertx own = Server.vertx(1);
+    static Future<HeartbeatThread> start(Vertx own, Vertx main) {
         Promise<HeartbeatThread> started = CallerContext.of(main).promise();
         newContext(own)
                 .runOnContext(there ->
@@ -80,9 +79,5 @@ record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe probe) {
                 return host.trouble();
             }
         };
-    }
-
-    Future<Void> close() {
-        return CallerContext.of(main).here(vertx.close());
     }
 }

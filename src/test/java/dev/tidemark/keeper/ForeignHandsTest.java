@@ -186,6 +186,22 @@ class ForeignHandsTest {
     }
 
     @Test
+    void aTrimThatOvertakesALookIsNoLoss() {
+        List<Position> ids = succeeded(world.append(4)).ids();
+        world.seal();
+        succeeded(world.append(2));
+        world.liveLog.holdBytes(Command.CENSUS);
+        world.keeper().stripe(world.stream(), 0).checkForeignEntries();
+        world.liveLog.trimByOthers(stripe, ids.get(3).next());
+        world.liveLog.holdReplies(Command.CENSUS);
+        world.liveLog.arrive();
+        world.folded(world.liveStream(), 0, ids.get(3), 4);
+        world.liveLog.deliver();
+        assertTrue(world.liveLog.executed(Command.CENSUS) > 0);
+        assertEquals(Position.ZERO, world.stream().foldSoonThrough());
+    }
+
+    @Test
     void theOldestAndTheNewestAreMissedToo() {
         List<Position> ids = succeeded(world.append(4)).ids();
         world.liveLog.trimByOthers(stripe, ids.get(2));

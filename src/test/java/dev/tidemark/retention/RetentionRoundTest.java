@@ -90,6 +90,21 @@ class RetentionRoundTest {
     }
 
     @Test
+    void aFoldThatKeepsItsStreamWaitingIsAWarningUntilItEnds() {
+        succeeded(world.append(3));
+        Position tail = world.seal();
+        changed();
+        beats(LAG_MS + RetentionRound.BEHIND_MS - 1_000);
+        assertEquals("", round.warning());
+        beats(2_000);
+        assertTrue(round.warning().startsWith("folds are behind: 1 stream waits"), round::warning);
+        status = folded(Position.ZERO);
+        folds.get(0).complete(tail);
+        beats(200);
+        assertEquals("", round.warning());
+    }
+
+    @Test
     void aSealedEventIsFoldedWhenItsLagIsOverThoughTheClockWasSetBackByHours() {
         succeeded(world.append(3));
         world.seal();

@@ -28,7 +28,12 @@ public record ProvenEnd(By by, int cycle, long count, Position last) {
     }
 
     public static ProvenEnd of(ArchiveView view) {
-        return new ProvenEnd(By.SERVER, view.end().cycle, view.end().count, view.end().last);
+        return of(view.end());
+    }
+
+    /** An end that the running server knows. */
+    public static ProvenEnd of(ArchiveTotals end) {
+        return new ProvenEnd(By.SERVER, end.cycle, end.count, end.last);
     }
 
     /** The end that the marker of a clean stop tells, if there is one. */

@@ -9,6 +9,7 @@ import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.event.id.StreamId;
 import java.nio.file.Files;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,11 @@ public final class QuickCheck {
         }
         ProvenEnd proven = view == null ? ProvenEnd.ofMarker(folder.path()) : ProvenEnd.of(view);
         int[] cycles = folder.cycles();
+        List<String> aside = folder.names().stream()
+                .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
+                .sorted()
+                .toList();
+        troubles.putAside(stream, aside);
         int files = 31 * Arrays.hashCode(cycles) + proven.cycle();
         if (files == before.files) {
             return new Look(changed, files);

@@ -63,7 +63,8 @@ public record StreamSettings(Map<Setting, Long> values) {
                 chosen.getOrDefault(Setting.LIVE_MAX_AGE, Long.MAX_VALUE),
                 chosen.getOrDefault(Setting.ARCHIVE_MAX_AGE, Long.MAX_VALUE));
         Map<Setting, Long> fitting = new EnumMap<>(chosen);
-        long chunkMs = fitting.computeIfAbsent(Setting.CHUNK_DURATION, setting -> Math.min(value(setting), most));
+        long chunkMsMax = Math.max(1, most - chosen.getOrDefault(Setting.ACCEPTANCE_WINDOW, 0L));
+        long chunkMs = fitting.computeIfAbsent(Setting.CHUNK_DURATION, setting -> Math.min(value(setting), chunkMsMax));
         long windowMs = fitting.computeIfAbsent(
                 Setting.ACCEPTANCE_WINDOW, setting -> Math.min(value(setting), Math.max(0, most - chunkMs)));
         long liveMs = fitting.computeIfAbsent(

@@ -116,7 +116,9 @@ public record ProblemJson(
                     "the request line is longer than " + HttpOptions.REQUEST_LINE_BYTES_MAX + " bytes");
         }
         if (cause instanceof TooLongHttpHeaderException) {
-            return of(HttpProblem.HEADERS_TOO_LARGE, "the headers are larger than " + headerBytesMax + " bytes");
+            return of(
+                    HttpProblem.HEADERS_TOO_LARGE,
+                    "the headers are larger than " + headerBytesMax + " bytes (http.header_bytes)");
         }
         if (cause instanceof UnsupportedOperationException other) {
             return of(

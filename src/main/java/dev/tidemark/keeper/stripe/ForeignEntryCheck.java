@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogCensus;
 import dev.tidemark.livelog.StripeAppender;
@@ -7,6 +8,7 @@ import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -55,17 +57,18 @@ public final class ForeignEntryCheck {
         looking = true;
         long seen = voided.archivedCount();
         long lastOrdinal = memory.lastOrdinal();
-        long archivedOrdinal = memory.archivedOrdinal();
         return appender.census(context.stripe)
                 .compose(census -> {
                     boolean more = census.surplus() > surplus && context.clock.monotonicNs() - searchAtNs >= 0;
                     if (census.exists() && (census.hasForeignEnd() || more)) {
                         return search(appender);
                     }
-                    if (hasLess(census, lastOrdinal, archivedOrdinal) && context.published.isReachable) {
-                        memory.foldSoon();
-                    }
-                    return Future.succeededFuture(!census.exists());
+                    return hasLess(appender, census, lastOrdinal).map(less -> {
+                        if (less && context.published.isReachable) {
+                            memory.foldSoon();
+                        }
+                        return !census.exists();
+                    });
                 })
                 .onComplete(looked -> {
                     looking = false;
@@ -73,19 +76,39 @@ public final class ForeignEntryCheck {
                 });
     }
 
-    /** True if events that aren't folded are gone. */
-    private boolean hasLess(LiveLogCensus census, long lastOrdinal, long archivedOrdinal) {
+    /**
+     * True if events that aren't folded are gone.
+     *
+     * @param lastOrdinal the newest acknowledged one before the census
+     */
+    private Future<Boolean> hasLess(StripeAppender appender, LiveLogCensus census, long lastOrdinal) {
         if (!census.exists()) {
             LOG.warn("stripe {}: others removed its key, or put another in its place", context.stripe);
-            return lastOrdinal > archivedOrdinal;
+            return Future.succeededFuture(lastOrdinal > memory.archivedOrdinal());
         }
         // Ordinals of refused appends that the last look may not have found missing.
         long leftOut = voided.count() + voided.archivedCount() - voidedSeen;
         boolean fewer = census.surplus() < surplus - leftOut;
         surplus = Math.min(surplus, census.surplus());
-        boolean oldestGone = census.length() > 0 && census.firstOrdinal() > archivedOrdinal + 1;
-        boolean newestGone = census.lastOrdinal() < lastOrdinal && lastOrdinal > archivedOrdinal;
-        return fewer || oldestGone || newestGone;
+        if (fewer || !lacksAnEnd(census, lastOrdinal)) {
+            return Future.succeededFuture(fewer);
+        }
+        // The fold tells the keeper of W before it trims, but that news may still wait on this loop. After one more
+        // answer of Redis it has come.
+        return appender.census(context.stripe).map(later -> lacksAnEnd(census, lastOrdinal));
+    }
+
+    /** True if the live log began behind the oldest unfolded event, or ended before the newest one. */
+    private boolean lacksAnEnd(LiveLogCensus census, long lastOrdinal) {
+        long unfolded = memory.archivedOrdinal() + 1;
+        for (OrdinalRange refused : voided.all().stream()
+                .sorted(Comparator.comparingLong(OrdinalRange::first))
+                .toList()) {
+            unfolded = refused.first() <= unfolded ? Math.max(unfolded, refused.last() + 1) : unfolded;
+        }
+        boolean oldestGone = census.length() > 0 && census.firstOrdinal() > unfolded;
+        boolean newestGone = census.lastOrdinal() < lastOrdinal && lastOrdinal >= unfolded;
+        return oldestGone || newestGone;
     }
 
     /** Moves foreign entries to quarantine. True if one of them was above the newest entry of ours. */

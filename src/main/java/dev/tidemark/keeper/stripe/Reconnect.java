@@ -97,6 +97,7 @@ public final class Reconnect {
                 .map(read -> {
                     refusal = null;
                     trouble = "";
+                    context.loop.counters.stuck.resumed(context.stripe);
                     return found;
                 });
     }
@@ -124,6 +125,10 @@ public final class Reconnect {
         trouble = why;
         refusal = cause instanceof LiveLogException answer && answer.kind().isAnswer() ? answer : null;
         context.loop.notOpened(cause);
+        // Others put something under one stream's key: health warns of that, and the server stays ready.
+        if (lastsTooLong() && (refusal == null || refusal.kind() != LiveLogException.Kind.WRONG_KEY)) {
+            context.loop.counters.stuck.failed(context.stripe, why, context.clock.monotonicNs());
+        }
         retryAtNs = context.clock.monotonicNs() + RETRY_NS;
     }
 

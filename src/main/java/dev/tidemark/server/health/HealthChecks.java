@@ -74,9 +74,7 @@ public final class HealthChecks implements Health {
 
     @Override
     public List<Check> checks() {
-        DiskWatch.State disk = parts.disk.state();
-        List<Check> checks =
-                new ArrayList<>(List.of(redis(), fold(), check("disk", disk.status(), disk.detail()), keepers()));
+        List<Check> checks = new ArrayList<>(List.of(redis(), fold(), disk(), keepers()));
         AdoptionTotals adopted = AdoptionTotals.of(parts, clock.wallMs());
         List<String> warnings = new ArrayList<>(parts.sources.warnings());
         if (adopted.streams() > 0 || !warnings.isEmpty()) {
@@ -87,13 +85,29 @@ public final class HealthChecks implements Health {
         if (parts.tier != null) {
             checks.add(warned("tier", List.of(parts.tier.warning())));
         }
+        List<String> access = parts.accessWarnings();
+        if (!access.isEmpty()) {
+            checks.add(warned("access", access));
+        }
         return checks;
+    }
+
+    private Check disk() {
+        DiskWatch.State disk = parts.disk.state();
+        String aside = parts.found.archive().troubles().asideWarning();
+        return aside.isEmpty() || disk.status() == Status.FAILING
+                ? check("disk", disk.status(), disk.detail())
+                : warned("disk", List.of(disk.detail(), aside));
     }
 
     private Check redis() {
         String trouble = parts.keepers.trouble();
         if (!trouble.isEmpty()) {
             return check("redis", Status.FAILING, trouble);
+        }
+        String stuck = parts.keepers.stuck();
+        if (!stuck.isEmpty()) {
+            return check("redis", Status.FAILING, stuck);
         }
         Replicas replicas = parts.found.live().liveLog().replicas;
         if (replicas.refuseAppends()) {
@@ -116,7 +130,11 @@ public final class HealthChecks implements Health {
         failing.removeIf(stream -> !parts.fold.status(stream).isFailing());
         if (failing.isEmpty()) {
             boolean accounted = parts.audits.mismatches() == 0;
-            return warned("fold", List.of(accounted ? "" : "events aren't accounted for: " + parts.audits.detail()));
+            return warned(
+                    "fold",
+                    List.of(
+                            parts.retention.warning(),
+                            accounted ? "" : "events aren't accounted for: " + parts.audits.detail()));
         }
         Check check = new Check("fold", Status.FAILING, unfolded(failing), failingSinceMs(failing));
         last.put("fold", check);
