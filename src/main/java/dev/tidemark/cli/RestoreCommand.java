@@ -52,7 +52,7 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() {
         try {
             ObjectStore store = StoreUrl.store(backup);
-            OfflineRestore.run(store, data, this::report);
+            OfflineRestore.run(store, data, this::report, terminal::note);
             List<String> unrecorded = new BackupCheck(store).unrecorded();
             unrecorded.forEach(terminal::note);
             damaged += unrecorded.size();

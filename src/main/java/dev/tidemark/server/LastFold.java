@@ -12,13 +12,16 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last fold of a server that takes no more appends. Logs which events stay only in Redis: an operator must know that. */
+/** The last fold of a server that takes no more appends, and its last uploads. Logs which events stay only in Redis: an operator must know that. */
 final class LastFold {
     private static final Logger LOG = LoggerFactory.getLogger(LastFold.class);
     /** Longest wait for the answers to appends under way. */
     private static final long QUIET_NS = 2_000_000_000L;
 
     private static final long LOOK_MS = 20;
+
+    /** Number of closed streams that Redis is asked about at a time. */
+    private static final int LOOKS_MAX = 64;
 
     private final Vertx vertx;
     private final Clock clock;
@@ -31,25 +34,67 @@ final class LastFold {
     }
 
     /**
-     * Waits for appends under way, then folds every stream that was used.
+     * Waits for appends under way, then folds every stream that was used, and copies the rest to the tier.
      *
-     * @param timeoutMs longest time for the folds
-     * @return true if nothing is left
+     * @param timeoutMs longest time for the folds and uploads
+     * @return true if nothing is left to fold
      */
     Future<Boolean> run(long timeoutMs) {
+        TierParts tier = parts.tier;
         return quiet(clock.monotonicNs() + QUIET_NS).compose(quiet -> {
-            List<LiveStream> unfolded = unfolded();
-            return Future.join(unfolded.stream().map(this::fold).toList())
-                    .timeout(timeoutMs, TimeUnit.MILLISECONDS)
-                    .map(folded -> parts.streams.view().stream().noneMatch(LiveStream::hasLossAtEnd))
-                    .otherwise(failure -> {
-                        if (failure instanceof TimeoutException) {
-                            LOG.warn("shutdown_timeout is over: what isn't folded is still in Redis");
-                        }
-                        unfolded().forEach(this::tell);
-                        return false;
-                    });
+            Future<Boolean> folded = foldAll(timeoutMs);
+            return tier == null ? folded : tier.stop.copyRest(folded, timeoutMs).transform(copied -> folded);
         });
+    }
+
+    private Future<Boolean> foldAll(long timeoutMs) {
+        return Future.join(Future.join(unfolded().stream().map(this::fold).toList()), foldClosed())
+                .timeout(timeoutMs, TimeUnit.MILLISECONDS)
+                .map(folded -> parts.streams.view().stream().noneMatch(LiveStream::hasLossAtEnd))
+                .otherwise(failure -> {
+                    if (failure instanceof TimeoutException) {
+                        LOG.warn("shutdown_timeout is over: what isn't folded is still in Redis");
+                    }
+                    unfolded().forEach(this::tell);
+                    return false;
+                });
+    }
+
+    /**
+     * Folds the events that a killed server has left in streams that nobody has opened since. Without a tier they can wait in Redis. A start
+     * from the tier has no Redis to ask.
+     */
+    private Future<Void> foldClosed() {
+        TierParts tier = parts.tier;
+        Future<Void> done = Future.succeededFuture();
+        if (tier == null) {
+            return done;
+        }
+        List<LiveStream> closed = new ArrayList<>(parts.streams.view());
+        closed.removeIf(
+                stream -> stream.snapshot().isOpen() || stream.id().generation().isAdopted());
+        for (int from = 0; from < closed.size(); from += LOOKS_MAX) {
+            List<LiveStream> some = closed.subList(from, Math.min(closed.size(), from + LOOKS_MAX));
+            done = done.compose(before -> Future.join(some.stream()
+                            .map(stream -> foldIfLeft(stream, tier))
+                            .toList())
+                    .mapEmpty());
+        }
+        return done;
+    }
+
+    private Future<?> foldIfLeft(LiveStream stream, TierParts tier) {
+        return parts.found
+                .live()
+                .liveLog()
+                .state(stream.id(), stream.stripes())
+                .compose(live -> vertx.executeBlocking(
+                        () -> live.last()
+                                        .isAfter(
+                                                parts.store.archive(stream.id()).watermark())
+                                || !tier.stop.hasAllAcknowledged(stream),
+                        false))
+                .compose(left -> left ? fold(stream).mapEmpty() : Future.succeededFuture());
     }
 
     private Future<Void> quiet(long untilNs) {

@@ -3,6 +3,7 @@ package dev.tidemark.server;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
@@ -29,14 +30,17 @@ public final class OfflineRestore {
      *
      * @param directory made if it is missing
      * @param report is told of each stream once that is written
+     * @param progress is told every few seconds how far the work is, in words
      * @throws ConfigurationException if the directory can't be used, or isn't empty
      * @throws IOException if the backup can't be read
      * @throws ArchiveException if the archives can't be written
      */
-    public static void run(ObjectStore backup, Path directory, Consumer<Restore.Restored> report) throws IOException {
+    public static void run(
+            ObjectStore backup, Path directory, Consumer<Restore.Restored> report, Consumer<String> progress)
+            throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
-            write(data, unfinished -> new Restore(backup, report).run(unfinished));
+            write(data, unfinished -> new Restore(backup, report, Clock.system(), progress).run(unfinished));
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
         }

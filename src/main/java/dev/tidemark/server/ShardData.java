@@ -11,14 +11,18 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.Tombstones;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Fills the new data directory of a shard's server. The tier has what was archived, and Redis has everything else: the newest events, the
  * streams that the tier doesn't know yet, present settings, tombstones, and the ids that the previous owner may have given.
  *
- * <p>Only a tombstone deletes a stream. A stream that Redis doesn't know stays, because Redis may have lost its data.
+ * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis may have lost its data.
  */
 final class ShardData {
     private final Vertx vertx;
@@ -55,14 +59,20 @@ final class ShardData {
                 .mapEmpty();
     }
 
+    /** A number that rises while {@link #prepare} and {@link #fill} get on. Any thread. */
+    long progress() {
+        Restore underWay = restore;
+        return underWay == null ? 0 : underWay.steps();
+    }
+
     private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
-        Restore same = Objects.requireNonNullElseGet(restore, () -> TierParts.restore(url()));
+        Restore same = Objects.requireNonNullElseGet(restore, () -> TierStart.restore(url()));
         restore = same;
         var unused = same.run(
                 data.archive(),
                 owner.listForRestore(),
                 present,
-                record -> TierParts.neededMs(record, configuration.streamDefaults()));
+                record -> TierStart.neededMs(record, configuration.streamDefaults()));
     }
 
     private StoreUrl url() {
@@ -94,8 +104,9 @@ final class ShardData {
         Future<TierOwner> owner = claimTier(data, liveLog);
         return Future.join(known, reserved, owner)
                 .compose(ours -> TierParts.onWorker(vertx, () -> {
-                    copy(data, owner.result(), inTier -> newer(inTier, known.result()));
-                    addMissing(data.archive(), known.result().values());
+                    Map<StreamId, StreamRecord> present = known.result();
+                    copy(data, owner.result(), inTier -> newer(inTier, present));
+                    addMissing(data.archive(), present.values());
                     data.reservation().restore(reserved.result());
                     return owner.result();
                 }));
@@ -118,10 +129,15 @@ final class ShardData {
                 }));
     }
 
-    /** Redis hears of each change first. The tier has a later one only if Redis came back older. */
+    /** The present record of a stream, also noted in {@code known}. Redis hears of each change first, unless it came back older. */
     private static StreamRecord newer(StreamRecord inTier, Map<StreamId, StreamRecord> known) {
-        StreamRecord inRedis = known.getOrDefault(inTier.id(), inTier);
-        return !inRedis.deleted() && inTier.revision() > inRedis.revision() ? inTier : inRedis;
+        StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
+            if (inTier.deleted() || inRedis.deleted()) {
+                return tombstone(inRedis);
+            }
+            return inTier.revision() > inRedis.revision() ? inTier : inRedis;
+        });
+        return present == null ? inTier : present;
     }
 
     /** The records that Redis has. A tombstone takes the place of a description. */
@@ -141,13 +157,30 @@ final class ShardData {
         return records;
     }
 
-    /** Writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
-    private static void addMissing(Path archive, Collection<StreamRecord> known) throws IOException {
-        StreamRecords records = new StreamRecords(archive);
+    /**
+     * Writes the records that didn't come from the tier. Those that the tier knows as deleted become tombstones, and the start finishes the
+     * removal of all tombstones.
+     */
+    private void addMissing(Path archive, Collection<StreamRecord> known) throws IOException {
+        List<StreamRecord> missing = new ArrayList<>();
         for (StreamRecord record : known) {
             if (StreamRecords.read(Archive.folderOf(archive, record.id())) == null) {
-                records.create(record);
+                missing.add(record);
             }
         }
+        Set<StreamId> deleted = Tombstones.among(
+                missing.stream()
+                        .filter(record -> !record.deleted())
+                        .map(StreamRecord::id)
+                        .toList(),
+                url().open());
+        StreamRecords records = new StreamRecords(archive);
+        for (StreamRecord record : missing) {
+            records.create(deleted.contains(record.id()) ? tombstone(record) : record);
+        }
+    }
+
+    private static StreamRecord tombstone(StreamRecord record) {
+        return new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
     }
 }

@@ -7,7 +7,6 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.runtime.Clock;
@@ -17,7 +16,7 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.StoreTrial;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.Tier;
 import dev.tidemark.tier.TierFigures;
@@ -29,6 +28,7 @@ import io.vertx.core.WorkerExecutor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -56,7 +56,10 @@ public final class TierParts {
     private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
 
     /** Deleted streams that are removed before uploads have their turn again. */
-    private static final int BEAT_PURGES_MAX = 100;
+    private static final int BEAT_PURGES_MAX = 256;
+
+    /** Pause between two trials of a store that lacks something. */
+    private static final long TRIAL_NS = 60_000_000_000L;
 
     private final Vertx vertx;
     private final Tier tier;
@@ -67,6 +70,15 @@ public final class TierParts {
     private final Workers uploads;
     /** Reads of older events, which mustn't hold up those of local files. */
     final Workers reads;
+
+    final TierStop stop;
+
+    /** The bucket, until it has passed its trial. On the worker for uploads, like the next one. */
+    private @Nullable ObjectStore untried;
+
+    private long trialAtNs;
+    /** The findings of the last trial. */
+    private volatile String lacking = "";
 
     /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
@@ -82,6 +94,8 @@ public final class TierParts {
         this.clock = clock;
         this.parts = parts;
         reachedNs = clock.monotonicNs();
+        trialAtNs = reachedNs;
+        stop = new TierStop(vertx, parts, tier.upload);
         // Pools of the same name are one, and the shards of a node must not wait for each other.
         uploads = Workers.of(
                 pool(vertx, "tidemark-tier-" + parts.found.data().id().substring(0, 8), 1));
@@ -109,7 +123,8 @@ public final class TierParts {
         }
         DataDirectory data = parts.found.data();
         boolean required = configuration.get(ConfigurationKey.TIER_REQUIRED);
-        ObjectStore store = StoreUrl.parse(url).open();
+        StoreUrl address = StoreUrl.parse(url);
+        ObjectStore store = address.open();
         Tier tier = new Tier(
                 store,
                 Objects.requireNonNullElseGet(
@@ -125,7 +140,11 @@ public final class TierParts {
                         .toList(),
                 stream -> moved(stream, required, parts),
                 clock);
-        return new TierParts(vertx, tier, required, configuration.start().isShard(), clock, parts);
+        TierParts made =
+                new TierParts(vertx, tier, required, configuration.start().isShard(), clock, parts);
+        // A node has tried the store for all its shards.
+        made.untried = made.ofShard || address.directory() != null ? null : store;
+        return made;
     }
 
     private static TierUpload.Source source(LiveStream stream, Assembly parts) {
@@ -149,7 +168,6 @@ public final class TierParts {
      * only a tier has older events.
      */
     static Future<DataDirectory> fill(Vertx vertx, Configuration configuration, DataDirectory data) {
-
         String url = configuration.textOrNull(ConfigurationKey.TIER_URL);
         if (url == null) {
             return vertx.executeBlocking(() -> withoutTier(data), false);
@@ -157,7 +175,7 @@ public final class TierParts {
         return onWorker(vertx, () -> {
             if (data.reservation().read() == null
                     && Disk.entries(data.archive()).isEmpty()) {
-                fill(StoreUrl.parse(url), configuration.streamDefaults(), data);
+                TierStart.fill(StoreUrl.parse(url), configuration.streamDefaults(), data);
             }
             return data;
         });
@@ -179,34 +197,6 @@ public final class TierParts {
                     null);
         }
         return data;
-    }
-
-    static Restore restore(StoreUrl url) {
-        return new Restore(url.open(), stream -> {
-            if (stream.lost() > 0 || !stream.damage().isEmpty()) {
-                LOG.error("{}: the tier lacks {} events: {}", stream.stream(), stream.lost(), stream.damage());
-            }
-        });
-    }
-
-    private static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
-        try {
-            OfflineRestore.write(data, directory -> {
-                int streams = restore(url).run(directory, record -> neededMs(record, defaults));
-                LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
-            });
-        } catch (IOException e) {
-            throw new StartException(
-                    "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
-        }
-    }
-
-    /** Adopted streams get all events, because their past can become a stream of another name. */
-    static long neededMs(StreamRecord record, StreamSettings defaults) {
-        if (record.id().generation().isAdopted()) {
-            return Long.MAX_VALUE;
-        }
-        return Restore.neededMs(defaults.givingWayTo(record.settings()));
     }
 
     // ---- the running server
@@ -246,15 +236,19 @@ public final class TierParts {
     /** Anything that an operator must know, in words; empty if all is well. */
     public String warning() {
         String warning = figures().warning();
-        return warning.isEmpty() || !required
-                ? warning
-                : warning + "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
+        if (required && (!figures().isReached() || figures().isLagging())) {
+            warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
+        }
+        if (!warning.isEmpty() && !tier.upload.hasClaimed() && parts.found.ids().isAllFolded()) {
+            warning +=
+                    "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
+        }
+        return lacking.isEmpty() || warning.isEmpty() ? lacking + warning : lacking + "; " + warning;
     }
 
     /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
     Future<?> beat() {
-        return upload().compose(
-                        done -> figures().isReached() ? purge(BEAT_PURGES_MAX) : Future.<Void>succeededFuture());
+        return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
     }
 
     /** Has the rest of a deleted stream removed with one of the next beats. */
@@ -263,29 +257,28 @@ public final class TierParts {
     }
 
     /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */
-    private Future<Void> purge(int most) {
-        RedisLiveLog liveLog = parts.found.live().liveLog();
-        Map.Entry<StreamId, Integer> next =
-                deleted.entrySet().stream().findAny().orElse(null);
-        if (next == null) {
+    private Future<Void> purge() {
+        List<StreamId> some = deleted.keySet().stream().limit(BEAT_PURGES_MAX).toList();
+        if (some.isEmpty()) {
             return Future.succeededFuture();
         }
-        StreamId stream = next.getKey();
-        return liveLog.delete(stream, next.getValue())
-                .compose(gone -> uploads.call(() -> tier.upload.remove(stream)))
-                .compose(whole -> !whole
-                        ? Future.succeededFuture()
-                        : (ofShard ? liveLog.dropTombstone(stream) : parts.store.dropTombstone(stream))
-                                .compose(dropped -> {
-                                    deleted.remove(stream);
-                                    return most > 1 ? purge(most - 1) : Future.succeededFuture();
-                                }));
+        return uploads.call(() -> tier.upload.remove(some))
+                .compose(gone -> Future.join(gone.stream().map(this::forget).toList()))
+                .mapEmpty();
+    }
+
+    private Future<Void> forget(StreamId stream) {
+        RedisLiveLog liveLog = parts.found.live().liveLog();
+        return liveLog.delete(stream, deleted.getOrDefault(stream, 1))
+                .compose(gone -> ofShard ? liveLog.dropTombstone(stream) : parts.store.dropTombstone(stream))
+                .onSuccess(dropped -> deleted.remove(stream));
     }
 
     private Future<?> upload() {
         return uploads.call(() -> {
             boolean unreplicated = parts.found.live().liveLog().replicas.areMissing();
             tier.upload.beat(required && (parts.pressure.isOn() || unreplicated));
+            tryStore();
             if (figures().isReached()) {
                 reachedNs = clock.monotonicNs();
                 if (required) {
@@ -296,13 +289,33 @@ public final class TierParts {
         });
     }
 
+    /** Tries the bucket until nothing is missing. A server that has its data runs in any case, so the findings go to log and health. */
+    private void tryStore() {
+        ObjectStore store = untried;
+        if (store == null || clock.monotonicNs() - trialAtNs < 0) {
+            return;
+        }
+        try {
+            DataDirectory data = parts.found.data();
+            String found = StoreTrial.of(store, data.id(), data.path()).warning();
+            if (found.isEmpty()) {
+                untried = null;
+            } else if (!found.equals(lacking)) {
+                LOG.warn("{}", found);
+            }
+            lacking = found;
+        } catch (IOException away) {
+            LOG.debug("the store is tried later: {}", away.getMessage());
+        }
+        trialAtNs = clock.monotonicNs() + TRIAL_NS;
+    }
+
     /** Uploads events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
     private void uploadUrgent() throws IOException {
-        for (LiveStream stream : parts.streams.view()) {
-            if (isUrgent(stream)) {
-                tier.upload.now(source(stream, parts));
-            }
-        }
+        tier.upload.now(parts.streams.view().stream()
+                .filter(this::isUrgent)
+                .map(stream -> source(stream, parts))
+                .toList());
     }
 
     private boolean isUrgent(LiveStream stream) {
@@ -358,10 +371,13 @@ public final class TierParts {
         tier.upload.stop();
     }
 
-    /** Uploads everything that is folded. */
+    /** Uploads everything that is folded, and the tombstones. */
     Future<?> uploadAll() {
         return uploads.call(() -> {
             tier.upload.finish();
+            if (figures().isReached()) {
+                var unused = tier.upload.remove(List.copyOf(deleted.keySet()));
+            }
             if (!ofShard) {
                 tier.upload.finishDeleting();
             }
@@ -369,14 +385,9 @@ public final class TierParts {
         });
     }
 
-    /** Uploads the rest before the server stops, as far as there is time. */
+    /** Ends the uploads. {@link LastFold} has copied the rest. */
     Future<?> finish(long timeoutMs) {
-        Future<?> all = uploadAll();
-        return Future.any(all, vertx.timer(timeoutMs)).onComplete(ended -> {
-            tier.upload.stop();
-            if (!all.isComplete() || !figures().isReached()) {
-                LOG.warn("the tier lacks events that only the archive in the data directory has");
-            }
-        });
+        end();
+        return Future.succeededFuture();
     }
 }

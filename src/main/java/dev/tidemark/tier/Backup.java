@@ -30,8 +30,8 @@ public final class Backup {
 
     /** Newest objects of a stream. */
     private static final class Known {
-        /** Name of the newest record; null if there is none. */
-        private @Nullable String record;
+        /** The newest record; null if there is none. */
+        private ObjectStore.@Nullable Stored record;
 
         private long records;
         private Position through = Position.ZERO;
@@ -44,7 +44,7 @@ public final class Backup {
     /** Looks at what a backup has; an empty store is a new one. */
     public static Backup open(ObjectStore store) throws IOException {
         Backup backup = new Backup(store);
-        for (ObjectStore.Stored object : store.list(StreamObjects.ROOT, "", Integer.MAX_VALUE)) {
+        for (ObjectStore.Stored object : FormatMark.checked(store.list(StreamObjects.ROOT))) {
             StreamObjects owner = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (owner == null) {
@@ -54,7 +54,7 @@ public final class Backup {
             if (range != null) {
                 known.through = Position.max(known.through, range.through());
             } else if (StreamObjects.isRecord(object.name())) {
-                known.record = object.name();
+                known.record = object;
                 known.records++;
             }
         }
@@ -105,10 +105,10 @@ public final class Backup {
         try {
             Files.writeString(file, record);
             store.put(name, file);
+            known.record = new ObjectStore.Stored(name, Files.size(file));
         } finally {
             Files.delete(file);
         }
-        known.record = name;
         known.records++;
     }
 

@@ -43,7 +43,10 @@ public final class DirectoryStore implements ObjectStore {
     private void write(String name, Path content) throws IOException {
         Path file = root.resolve(name);
         Path directory = Disk.directoryOf(file);
-        Disk.createDirectories(directory);
+        // Uploads of different streams share the upper directories.
+        synchronized (this) {
+            Disk.createDirectories(directory);
+        }
         Path aside = root.resolve(name + UNFINISHED);
         try {
             Files.copy(content, aside, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
@@ -69,24 +72,21 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public List<Stored> list(String prefix, String after, int max) throws IOException {
+    public List<Stored> list(String prefix) throws IOException {
         Path top = root.resolve(prefix.substring(0, prefix.lastIndexOf('/') + 1));
         List<Stored> found = new ArrayList<>();
         try {
-            collect(top, prefix, after, found);
+            collect(top, prefix, found);
         } catch (NoSuchFileException e) {
             if (!top.toString().equals(e.getFile())) {
                 throw e;
             }
         }
-        return found.stream()
-                .sorted(Comparator.comparing(Stored::name))
-                .limit(max)
-                .toList();
+        return found.stream().sorted(Comparator.comparing(Stored::name)).toList();
     }
 
     /** Adds the objects below a directory. Anything that can't be read is an error, and never looks like a missing or empty object. */
-    private void collect(Path directory, String prefix, String after, List<Stored> found) throws IOException {
+    private void collect(Path directory, String prefix, List<Stored> found) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 String name = root.relativize(entry).toString();
@@ -95,8 +95,8 @@ public final class DirectoryStore implements ObjectStore {
                 }
                 BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
                 if (file.isDirectory()) {
-                    collect(entry, prefix, after, found);
-                } else if (name.compareTo(after) > 0) {
+                    collect(entry, prefix, found);
+                } else {
                     found.add(new Stored(name, file.size()));
                 }
             }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores objects by name. Names are ASCII without {@code %}, and {@code /} divides them into parts. An object is there as a whole or not at
@@ -12,6 +13,23 @@ import java.util.List;
 public interface ObjectStore {
     /** An object in a listing. */
     record Stored(String name, long bytes) {}
+
+    /** The store has answered, and won't do what was asked. Any other failure may pass by itself. */
+    final class Refused extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private final String answer;
+
+        Refused(String request, String answer, @Nullable Throwable cause) {
+            super(request + ": " + answer, cause);
+            this.answer = answer;
+        }
+
+        /** The store's answer, such as {@code 403 AccessDenied}. */
+        String answer() {
+            return answer;
+        }
+    }
 
     /** Stores the content of a file. The object is safe when the call returns. */
     void put(String name, Path content) throws IOException;
@@ -33,14 +51,21 @@ public interface ObjectStore {
      */
     byte[] get(String name, long from, int length) throws IOException;
 
+    /** Lists all objects whose names begin with a prefix, in the order of their names. */
+    List<Stored> list(String prefix) throws IOException;
+
     /**
-     * Lists objects in the order of their names.
+     * A part of {@link #list(String)}. The store isn't asked to choose that part, because some stores choose wrongly.
      *
-     * @param prefix names begin with it
      * @param after names are above it; empty for all
      * @param max greatest number of objects
      */
-    List<Stored> list(String prefix, String after, int max) throws IOException;
+    default List<Stored> list(String prefix, String after, int max) throws IOException {
+        return list(prefix).stream()
+                .filter(object -> object.name().compareTo(after) > 0)
+                .limit(max)
+                .toList();
+    }
 
     /** Removes an object; no error if there is none. */
     void delete(String name) throws IOException;

@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.StreamRecord;
@@ -11,9 +12,9 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.SegmentChain.Part;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,8 +24,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -35,12 +40,21 @@ public final class Restore {
     /** Events that a start needs beside those of the acceptance window, because ids can be ahead of the clock. */
     private static final long SLACK_MS = 120_000;
 
+    /** Packed size from which a stream takes much memory while it is written. */
+    private static final long LARGE_BYTES = 16 << 10;
+
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
 
     private final Consumer<Restored> report;
+    private final ProgressLog progress;
+    /** Number of records and blocks that were read, and of streams that were written or opened. */
+    private final AtomicLong steps = new AtomicLong();
+
+    /** The ends of the archives that were written without any damage. */
+    private final Map<StreamId, ArchiveCount> ends = new ConcurrentHashMap<>();
 
     /** The streams that earlier runs have written. */
     private final Set<Backed> written = new HashSet<>();
@@ -75,9 +89,29 @@ public final class Restore {
 
     /** @param report is told of each stream once that is complete */
     public Restore(ObjectStore store, Consumer<Restored> report) {
+        this(store, report, Clock.system(), state -> {});
+    }
 
+    /** @param progress is told every few seconds how far the work is, in words; on any thread */
+    public Restore(ObjectStore store, Consumer<Restored> report, Clock clock, Consumer<String> progress) {
         this.store = store;
         this.report = report;
+        this.progress = new ProgressLog(clock, progress);
+    }
+
+    /** A number that rises while the work gets on. Any thread. */
+    public long steps() {
+        return steps.get();
+    }
+
+    private void moved(Supplier<String> state) {
+        steps.incrementAndGet();
+        progress.moved(state);
+    }
+
+    /** True if the streams that were written are exactly those of a server that left a mark, and all are whole. */
+    public boolean hasAllOf(StopMark mark) {
+        return ends.size() == written.size() && mark.isOf(ends);
     }
 
     /**
@@ -115,12 +149,30 @@ public final class Restore {
         forgetAllBut(new HashSet<>(all));
         removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
-        for (Backed stream : streams) {
-            records.create(stream.record());
-        }
         ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);
+        AtomicInteger done = new AtomicInteger();
+        AtomicLong bytes = new AtomicLong();
+        IntConsumer taken = more -> {
+            long sum = bytes.addAndGet(more);
+            moved(() -> done + " of " + streams.size() + " streams are restored, " + (sum >> 20) + " MiB of events");
+        };
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
-            SideBySide.run(streams, stream -> rebuild(archives, stream, stream.needed(), foldMs::set), report);
+            SideBySide.run(
+                    streams,
+                    stream -> stream.segments().newest(stream.needed()).bytes() > LARGE_BYTES,
+                    stream -> {
+                        records.create(stream.record());
+                        Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
+                        if (restored.damage().isEmpty()) {
+                            ends.put(
+                                    restored.stream(),
+                                    archives.stream(stream.record()).count());
+                        }
+                        done.incrementAndGet();
+                        taken.accept(0);
+                        return restored;
+                    },
+                    report);
         }
         written.addAll(streams);
         return all.size();
@@ -129,13 +181,16 @@ public final class Restore {
     /** Opens the streams that were written, for the server that will use them. A later run releases those that it writes anew. */
     public void open(Archive archives) throws IOException {
         opened = archives;
-        SideBySide.run(written, stream -> archives.stream(stream.record()).prove(), end -> {});
+        SideBySide.run(written, stream -> archives.stream(stream.record()).prove(), end -> steps.incrementAndGet());
     }
 
     private void forgetAllBut(Set<Backed> present) {
         for (Backed stream : written) {
-            if (opened != null && !present.contains(stream)) {
-                opened.release(stream.record().id());
+            if (!present.contains(stream)) {
+                ends.remove(stream.record().id());
+                if (opened != null) {
+                    opened.release(stream.record().id());
+                }
             }
         }
         written.retainAll(present);
@@ -179,12 +234,14 @@ public final class Restore {
                 pruned.merge(owner.folder(), StreamObjects.prunedThrough(object.name()), Position::max);
             }
         }
-        SideBySide.run(
-                records.values().stream()
-                        .filter(object -> !stored.containsKey(object))
-                        .toList(),
-                this::record,
-                read -> {});
+        List<ObjectStore.Stored> unread = records.values().stream()
+                .filter(object -> !stored.containsKey(object))
+                .toList();
+        AtomicInteger read = new AtomicInteger();
+        SideBySide.run(unread, this::record, record -> {
+            int count = read.incrementAndGet();
+            moved(() -> "the settings of " + count + " of " + unread.size() + " streams are read");
+        });
         Map<StreamName, Backed> newest = new TreeMap<>();
         for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
             StreamRecord record = present.apply(record(entry.getValue()));
@@ -207,8 +264,7 @@ public final class Restore {
     private StreamRecord record(ObjectStore.Stored object) throws IOException {
         StreamRecord record = stored.get(object);
         if (record == null) {
-            byte[] text = store.get(object.name(), 0, (int) object.bytes());
-            record = StreamRecord.parse(new String(text, StandardCharsets.UTF_8));
+            record = StreamRecord.parse(StreamObjects.text(store, object));
             stored.put(object, record);
         }
         return record;
@@ -218,11 +274,13 @@ public final class Restore {
      * Writes an archive from a position on. Begins earlier if the first segment is damaged: only a good one tells what came before, and
      * without that all older events would count as lost.
      */
-    private Restored rebuild(Archive archives, Backed stream, Position needed, LongConsumer foldMs) throws IOException {
+    private Restored rebuild(Archive archives, Backed stream, Position needed, LongConsumer foldMs, IntConsumer taken)
+            throws IOException {
         SegmentChain segments = stream.segments().newest(needed);
         Restored restored = write(
                 new ArchiveRebuild(archives, stream.record(), needed, foldMs),
-                new Backed(stream.record(), segments, stream.pruned(), needed));
+                new Backed(stream.record(), segments, stream.pruned(), needed),
+                taken);
         if (segments.equals(stream.segments())
                 || restored.damage().stream()
                         .noneMatch(what ->
@@ -233,10 +291,10 @@ public final class Restore {
         Position earlier =
                 Position.min(segments.skipped(), segments.first().range().after());
         long neededMs = stream.segments().through().ms() - stream.needed().ms();
-        return rebuild(archives, stream, new Position(Math.max(0, earlier.ms() - neededMs), 0), foldMs);
+        return rebuild(archives, stream, new Position(Math.max(0, earlier.ms() - neededMs), 0), foldMs, taken);
     }
 
-    private Restored write(ArchiveRebuild archive, Backed stream) throws IOException {
+    private Restored write(ArchiveRebuild archive, Backed stream, IntConsumer taken) throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
             // What lies before the first wanted segment isn't missing.
@@ -248,7 +306,7 @@ public final class Restore {
                     damage.add("no segment has the events of " + id.name() + " between " + shown(id, at) + " and "
                             + shown(id, next.range().after()));
                 }
-                String found = take(next, stream.needed(), archive);
+                String found = take(next, stream.needed(), archive, taken);
                 if (found != null) {
                     damage.add(next.object().name() + " is damaged: " + found);
                 }
@@ -268,9 +326,11 @@ public final class Restore {
     /**
      * Takes the needed part of a segment. Describes its damage; null if there is none.
      *
+     * @param taken is told the size of each block
      * @throws IOException if the store fails, which says nothing about the segment
      */
-    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive) throws IOException {
+    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive, IntConsumer taken)
+            throws IOException {
         List<String> damage = new ArrayList<>();
         try {
             Segment segment = Segment.open(store, part.object());
@@ -278,6 +338,7 @@ public final class Restore {
                 @Override
                 public void take(byte[] excerpts) {
                     archive.take(excerpts);
+                    taken.accept(excerpts.length);
                 }
 
                 @Override

@@ -1,33 +1,55 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.runtime.Clock;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.ContentStreamProvider;
+import software.amazon.awssdk.http.ExecutableHttpRequest;
+import software.amazon.awssdk.http.HttpExecuteRequest;
+import software.amazon.awssdk.http.HttpExecuteResponse;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Objects in a bucket of S3, or of a service that speaks like it. Every call ends by a deadline. The login comes from where the tools of
- * AWS look: environment, {@code ~/.aws}, or the role of the machine. The only class that knows the SDK of AWS.
+ * Objects in a bucket of S3, or of a service that speaks like it. A call fails when the store has been silent for some time, however long a
+ * slow line makes it take. The login comes from where the tools of AWS look: environment, {@code ~/.aws}, or the role of the machine. The
+ * only class that knows the SDK of AWS.
  */
 final class S3Store implements ObjectStore {
-    /** Longest time for one try, and for a call with all its tries. */
-    private static final Duration TRY_MAX = Duration.ofSeconds(20);
+    /** Longest time in which no byte of a request or its answer moves. */
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
-    private static final Duration CALL_MAX = Duration.ofSeconds(60);
+    private static final int TRIES_MAX = 3;
+    /** The JDK's property for the number of idle connections that it keeps for each host, 5 by default. It is read once. */
+    private static final String KEPT_CONNECTIONS = "http.maxConnections";
+
     private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
     /** Most objects in one answer to a listing. */
     private static final int LISTED_MAX = 1_000;
@@ -36,49 +58,83 @@ final class S3Store implements ObjectStore {
     private static final Map<String, S3Client> CLIENTS = new ConcurrentHashMap<>();
 
     private final StoreUrl url;
-    private final S3Client client;
+    private final Duration silenceMax;
 
+    /** Doesn't block: the first call makes the client. */
     S3Store(StoreUrl url) {
-        this.url = url;
-        client = CLIENTS.computeIfAbsent(
-                url.region() + " " + url.endpoint() + " " + url.pathStyle(), service -> client(url));
+        this(url, SILENCE_MAX);
     }
 
-    private static S3Client client(StoreUrl url) {
+    S3Store(StoreUrl url, Duration silenceMax) {
+        this.url = url;
+        this.silenceMax = silenceMax;
+    }
+
+    private S3Client client() {
+        return CLIENTS.computeIfAbsent(
+                url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + silenceMax, service -> newClient());
+    }
+
+    private S3Client newClient() {
+        System.getProperties().putIfAbsent(KEPT_CONNECTIONS, Integer.toString(2 * SideBySide.THREADS));
+        SdkHttpClient http = UrlConnectionHttpClient.builder()
+                .connectionTimeout(CONNECT_MAX)
+                .socketTimeout(silenceMax)
+                .build();
         S3ClientBuilder builder = S3Client.builder()
-                .httpClientBuilder(UrlConnectionHttpClient.builder()
-                        .connectionTimeout(CONNECT_MAX)
-                        .socketTimeout(TRY_MAX))
+                .region(region())
+                .httpClient(new SilenceLimit(http, silenceMax, Clock.system()))
                 .credentialsProvider(DefaultCredentialsProvider.builder().build())
                 // Other stores than S3 itself refuse the newer checksums. All know Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .forcePathStyle(url.pathStyle())
-                .overrideConfiguration(
-                        calls -> calls.apiCallAttemptTimeout(TRY_MAX).apiCallTimeout(CALL_MAX));
-        if (url.region() != null) {
-            builder.region(Region.of(url.region()));
-        }
+                .overrideConfiguration(calls -> calls.retryStrategy(retries -> retries.maxAttempts(TRIES_MAX)));
         if (url.endpoint() != null) {
             builder.endpointOverride(url.endpoint());
         }
         return builder.build();
     }
 
-    private interface Call<T> {
-        T run();
+    /** The region of the URL or of the environment. Most other services have none, and take the first region of AWS in a signature. */
+    private Region region() {
+        if (url.region() != null) {
+            return Region.of(url.region());
+        }
+        try {
+            return new DefaultAwsRegionProviderChain().getRegion();
+        } catch (SdkException none) {
+            if (url.endpoint() == null) {
+                throw SdkClientException.create("it has no region; add ?region=… to the URL, or set AWS_REGION");
+            }
+            return Region.US_EAST_1;
+        }
     }
 
-    private <T> T call(String what, Call<T> call) throws IOException {
+    private <T> T call(String what, Function<S3Client, T> call) throws IOException {
         try {
-            return call.run();
+            return call.apply(client());
         } catch (S3Exception e) {
-            String code =
-                    e.awsErrorDetails() == null ? "" : " " + e.awsErrorDetails().errorCode();
-            throw new IOException(url + " refuses to " + what + ": " + e.statusCode() + code, e);
-        } catch (SdkException e) {
+            String request = url + " refuses to " + what;
+            String answer = (e.statusCode() + " " + code(e)).trim();
+            throw mayPass(e) ? new IOException(request + ": " + answer, e) : new Refused(request, answer, e);
+        } catch (SdkException | UncheckedIOException e) {
             throw new IOException(url + " can't be asked to " + what + ": " + e.getMessage(), e);
         }
+    }
+
+    private static String code(S3Exception e) {
+        return e.awsErrorDetails() == null
+                ? ""
+                : Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "");
+    }
+
+    private static boolean mayPass(S3Exception e) {
+        int status = e.statusCode();
+        return (status >= 500 && status != 501)
+                || status == 408
+                || e.isThrottlingException()
+                || code(e).equals("RequestTimeout");
     }
 
     @Override
@@ -86,7 +142,7 @@ final class S3Store implements ObjectStore {
         String md5 = StoreUrl.md5(content);
         var unused = call(
                 "store " + name,
-                () -> client.putObject(
+                client -> client.putObject(
                         object -> object.bucket(url.bucket())
                                 .key(url.prefix() + name)
                                 .contentMD5(md5),
@@ -100,52 +156,163 @@ final class S3Store implements ObjectStore {
         }
         byte[] bytes = call(
                 "give " + name,
-                () -> client.getObjectAsBytes(object -> object.bucket(url.bucket())
+                client -> client.getObjectAsBytes(object -> object.bucket(url.bucket())
                                 .key(url.prefix() + name)
                                 .range("bytes=" + from + "-" + (from + length - 1)))
                         .asByteArrayUnsafe());
         if (bytes.length != length) {
-            throw new IOException(name + " ends before byte " + (from + length));
+            throw bytes.length < length
+                    ? new IOException(name + " ends before byte " + (from + length))
+                    : new Refused(url + " refuses to give a part of " + name, "it gives the whole object", null);
         }
         return bytes;
     }
 
     @Override
-    public List<Stored> list(String prefix, String after, int max) throws IOException {
+    public List<Stored> list(String prefix) throws IOException {
         List<Stored> objects = new ArrayList<>();
         String token = null;
         boolean more = true;
         // A page may be empty though more follow, where many objects were deleted.
-        while (more && objects.size() < max) {
+        while (more) {
             String from = token;
             ListObjectsV2Response page = call(
                     "list " + prefix,
-                    () -> client.listObjectsV2(query -> query.bucket(url.bucket())
+                    client -> client.listObjectsV2(query -> query.bucket(url.bucket())
                             .prefix(url.prefix() + prefix)
-                            .startAfter(after.isEmpty() || from != null ? null : url.prefix() + after)
                             .continuationToken(from)
-                            .maxKeys(Math.min(LISTED_MAX, max - objects.size()))));
+                            .maxKeys(LISTED_MAX)));
             page.contents()
                     .forEach(object -> objects.add(
                             new Stored(object.key().substring(url.prefix().length()), object.size())));
             token = page.nextContinuationToken();
             more = Boolean.TRUE.equals(page.isTruncated());
-            if (more && token == null && objects.size() < max) {
+            if (more && token == null) {
                 throw new IOException(url + " lists only a part of " + prefix);
             }
         }
+        // Not every store sorts. Some list their directories as objects.
+        objects.removeIf(object -> object.name().endsWith("/"));
+        objects.sort(Comparator.comparing(Stored::name));
         return objects;
     }
 
     @Override
     public void delete(String name) throws IOException {
-        var unused = call(
-                "delete " + name,
-                () -> client.deleteObject(object -> object.bucket(url.bucket()).key(url.prefix() + name)));
+        var unused = call("delete " + name, client -> {
+            try {
+                return client.deleteObject(object -> object.bucket(url.bucket()).key(url.prefix() + name)) != null;
+            } catch (S3Exception e) {
+                // Google Cloud Storage answers so if the object is gone already.
+                if (e.statusCode() == 404 && !code(e).equals("NoSuchBucket")) {
+                    return false;
+                }
+                throw e;
+            }
+        });
     }
 
     @Override
     public String toString() {
         return url.toString();
+    }
+
+    /**
+     * Ends a request whose body the store has stopped taking. An upload that moves may take any time. The socket's own timeout does the same for
+     * answers, but doesn't cover writes. Any thread.
+     */
+    private static final class SilenceLimit implements SdkHttpClient {
+        private final SdkHttpClient client;
+        private final long silenceNsMax;
+        private final Clock clock;
+
+        SilenceLimit(SdkHttpClient client, Duration silenceMax, Clock clock) {
+            this.client = client;
+            this.silenceNsMax = silenceMax.toNanos();
+            this.clock = clock;
+        }
+
+        @Override
+        public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
+            return request.contentStreamProvider()
+                    .<ExecutableHttpRequest>map(body -> new Upload(request, body))
+                    .orElseGet(() -> client.prepareRequest(request));
+        }
+
+        @Override
+        public void close() {
+            client.close();
+        }
+
+        /** A request with a body. */
+        private final class Upload implements ExecutableHttpRequest {
+            private final ExecutableHttpRequest request;
+            private volatile long movedNs;
+            private volatile boolean ended;
+            private volatile boolean silent;
+            /** Fails when the next look is due. Completing it frees the timer. */
+            private volatile CompletableFuture<Boolean> alarm = new CompletableFuture<>();
+
+            Upload(HttpExecuteRequest plain, ContentStreamProvider body) {
+                request = client.prepareRequest(HttpExecuteRequest.builder()
+                        .request(plain.httpRequest())
+                        .contentStreamProvider(() -> watched(body.newStream()))
+                        .build());
+            }
+
+            private InputStream watched(InputStream body) {
+                return new FilterInputStream(body) {
+                    @Override
+                    public int read(byte[] into, int from, int length) throws IOException {
+                        movedNs = clock.monotonicNs();
+                        return super.read(into, from, length);
+                    }
+                };
+            }
+
+            @Override
+            public HttpExecuteResponse call() throws IOException {
+                movedNs = clock.monotonicNs();
+                look();
+                try {
+                    return request.call();
+                } catch (IOException | RuntimeException e) {
+                    if (silent) {
+                        throw new SocketTimeoutException(
+                                "it has taken nothing for " + TimeUnit.NANOSECONDS.toSeconds(silenceNsMax) + " s");
+                    }
+                    throw e;
+                } finally {
+                    ended = true;
+                    alarm.complete(true);
+                }
+            }
+
+            private void look() {
+                long leftNs = silenceNsMax - (clock.monotonicNs() - movedNs);
+                if (ended) {
+                    return;
+                }
+                if (leftNs <= 0) {
+                    silent = true;
+                    abort();
+                    return;
+                }
+                // Closing a TLS connection can block, so that doesn't happen on the JDK's timer thread.
+                Executor aside = task -> new Thread(task, "tidemark-tier-silence").start();
+                alarm = new CompletableFuture<Boolean>().orTimeout(leftNs, TimeUnit.NANOSECONDS);
+                var unused = alarm.exceptionallyAsync(
+                        due -> {
+                            look();
+                            return false;
+                        },
+                        aside);
+            }
+
+            @Override
+            public void abort() {
+                request.abort();
+            }
+        }
     }
 }

@@ -13,13 +13,22 @@ final class Segment {
     /** Bytes at the end that are read first: nearly always the whole foot. */
     private static final int FOOT_GUESS = 64 << 10;
 
+    /** Size up to which neighbouring blocks are fetched with one request, packed. */
+    private static final int FETCHED_BYTES = 2 << 20;
+
+    private static final byte[] NOTHING = {};
+
     private final ObjectStore store;
     private final String name;
     private final SegmentCodec.Foot foot;
     /** The place where the foot begins. */
     private final long blocksEnd;
 
-    private Segment(ObjectStore store, String name, SegmentCodec.Foot foot, long blocksEnd) {
+    /** The whole object, if the first request has brought it; otherwise empty. */
+    private final byte[] whole;
+
+    private Segment(ObjectStore store, String name, SegmentCodec.Foot foot, long blocksEnd, byte[] whole) {
+        this.whole = whole;
         this.store = store;
         this.name = name;
         this.foot = foot;
@@ -41,7 +50,19 @@ final class Segment {
         byte[] foot = footBytes > guess
                 ? store.get(object.name(), size - footBytes, (int) footBytes)
                 : Arrays.copyOfRange(tail, (int) (guess - footBytes), guess);
-        return new Segment(store, object.name(), SegmentCodec.readFoot(foot), size - footBytes);
+        return new Segment(
+                store, object.name(), SegmentCodec.readFoot(foot), size - footBytes, guess == size ? tail : NOTHING);
+    }
+
+    /** The same segment with nothing but its foot in memory. */
+    Segment footOnly() {
+        return new Segment(store, name, foot, blocksEnd, NOTHING);
+    }
+
+    private byte[] bytes(long from, int length) throws IOException {
+        return from >= 0 && from + length <= whole.length
+                ? Arrays.copyOfRange(whole, (int) from, (int) from + length)
+                : store.get(name, from, length);
     }
 
     /** Id of the last event. */
@@ -75,7 +96,7 @@ final class Segment {
         if (length <= 0 || length > Integer.MAX_VALUE) {
             throw new SegmentCodec.Damaged("its blocks aren't where its foot says");
         }
-        return store.get(name, at(from), (int) length);
+        return bytes(at(from), (int) length);
     }
 
     String name() {
@@ -119,7 +140,7 @@ final class Segment {
     }
 
     void checkHead() throws IOException {
-        SegmentCodec.checkHead(store.get(name, 0, SegmentCodec.HEAD_BYTES));
+        SegmentCodec.checkHead(bytes(0, SegmentCodec.HEAD_BYTES));
     }
 
     /** Reads the segment from a block on. */
@@ -127,14 +148,21 @@ final class Segment {
         checkHead();
         List<Block> blocks = foot.blocks();
         long at = from == 0 ? SegmentCodec.HEAD_BYTES : at(from);
+        byte[] fetched = NOTHING;
+        long fetchedAt = at;
         for (int i = from; i < blocks.size(); i++) {
             long end = at(i + 1);
             if (blocks.get(i).at() != at || end <= at || end > blocksEnd) {
                 throw new SegmentCodec.Damaged("its blocks aren't where its foot says");
             }
+            if (end > fetchedAt + fetched.length) {
+                fetchedAt = at;
+                fetched = bytes(at, (int) (Math.max(end, Math.min(blocksEnd, at + FETCHED_BYTES)) - at));
+            }
             byte[] excerpts = null;
             try {
-                excerpts = SegmentCodec.readBlock(store.get(name, at, (int) (end - at)));
+                excerpts = SegmentCodec.readBlock(
+                        Arrays.copyOfRange(fetched, (int) (at - fetchedAt), (int) (end - fetchedAt)));
             } catch (SegmentCodec.Damaged e) {
                 taker.damaged(e);
             }

@@ -42,7 +42,7 @@ final class SegmentCache {
         if (known != null) {
             return known;
         }
-        Segment segment = Segment.open(store, object);
+        Segment segment = Segment.open(store, object).footOnly();
         synchronized (this) {
             segments.put(object.name(), segment);
             if (segments.size() > SEGMENTS_MAX) {

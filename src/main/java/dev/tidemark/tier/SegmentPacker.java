@@ -23,6 +23,7 @@ public final class SegmentPacker {
     private final List<SegmentCodec.Block> blocks = new ArrayList<>();
     private long unpacked;
     private long length;
+    private long checkpointBytes;
     private boolean ended;
 
     public SegmentPacker(ArchiveCopy copy) {
@@ -43,6 +44,11 @@ public final class SegmentPacker {
     /** True if the segment takes no further events, however well they pack. */
     boolean isFull() {
         return unpacked >= SEGMENT_BYTES;
+    }
+
+    /** The same as {@link Segment#checkpointBytes}, after the last piece. */
+    long checkpointBytes() {
+        return checkpointBytes;
     }
 
     /** The next bytes; none at the end. A segment without any bytes means that nothing was archived above the position. */
@@ -69,6 +75,7 @@ public final class SegmentPacker {
         ended = true;
         ArchiveCopy.Part producers = copy.producers();
         byte[] last = producers.count() == 0 ? NOTHING : block(producers);
+        checkpointBytes = last.length;
         return joined(last, SegmentCodec.foot(new SegmentCodec.Foot(blocks, copy.end())));
     }
 

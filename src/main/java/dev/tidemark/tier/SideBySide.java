@@ -10,10 +10,15 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Does the same work for many streams, several at a time, because most of that time is spent waiting for the store. */
 final class SideBySide {
-    private static final int THREADS = 8;
+    /** Number of requests under way. At 30 ms each, that makes 2,000 a second; S3 allows 3,500 writes below one prefix. */
+    static final int THREADS = 64;
+
+    /** Number of large elements at a time. These take memory, disk and bandwidth, and gain little from more. */
+    static final int LARGE_THREADS = 8;
 
     private SideBySide() {}
 
@@ -22,17 +27,30 @@ final class SideBySide {
         R on(T element) throws IOException;
     }
 
+    /** The same as below, for small elements. */
+    static <T, R> void run(Collection<T> elements, Work<T, R> work, Consumer<R> results) throws IOException {
+        run(elements, element -> false, work, results);
+    }
+
     /**
      * Hands the results to {@code results}, in order and on the caller's thread. After a failure no more work begins. Nothing runs any more
      * when this returns or throws.
      */
-    static <T, R> void run(Collection<T> elements, Work<T, R> work, Consumer<R> results) throws IOException {
-        ExecutorService threads =
-                Executors.newFixedThreadPool(THREADS, task -> new Thread(task, "tidemark-tier-fetch"));
+    static <T, R> void run(Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)
+            throws IOException {
+        if (elements.size() <= 1) {
+            for (T only : elements) {
+                results.accept(work.on(only));
+            }
+            return;
+        }
+        ExecutorService small = threads(THREADS);
+        ExecutorService large = threads(LARGE_THREADS);
         List<Future<R>> all = elements.stream()
-                .map(element -> threads.submit(() -> work.on(element)))
+                .map(element -> (isLarge.test(element) ? large : small).submit(() -> work.on(element)))
                 .toList();
-        threads.shutdown();
+        small.shutdown();
+        large.shutdown();
         try {
             try {
                 for (Future<R> one : all) {
@@ -40,7 +58,7 @@ final class SideBySide {
                 }
             } finally {
                 all.forEach(one -> one.cancel(false));
-                var unused = threads.awaitTermination(1, TimeUnit.DAYS);
+                var unused = small.awaitTermination(1, TimeUnit.DAYS) && large.awaitTermination(1, TimeUnit.DAYS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -51,5 +69,9 @@ final class SideBySide {
             }
             throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e);
         }
+    }
+
+    private static ExecutorService threads(int count) {
+        return Executors.newFixedThreadPool(count, task -> new Thread(task, "tidemark-tier-request"));
     }
 }

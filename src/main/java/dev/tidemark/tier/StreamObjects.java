@@ -72,12 +72,14 @@ record StreamObjects(String folder) {
         return String.format(Locale.ROOT, "%010d", n);
     }
 
+    /** The start of a name, up to and with its last slash. */
+    static String folderOf(String name) {
+        return name.substring(0, name.lastIndexOf('/') + 1);
+    }
+
     /** The content of a small object. */
-    static String text(ObjectStore store, String name) throws IOException {
-        ObjectStore.Stored object = store.list(name, "", 1).stream()
-                .findFirst()
-                .orElseThrow(() -> new IOException(name + " isn't there any more"));
-        return new String(store.get(name, 0, (int) object.bytes()), StandardCharsets.UTF_8);
+    static String text(ObjectStore store, ObjectStore.Stored object) throws IOException {
+        return new String(store.get(object.name(), 0, (int) object.bytes()), StandardCharsets.UTF_8);
     }
 
     String segment(Range range) {

@@ -56,8 +56,8 @@ public final class Tier {
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
-        upload =
-                new TierUpload(new TierObjects(store, index, owner, data, clock), sources, moved, clock, pace, figures);
+        upload = new TierUpload(
+                new TierObjects(store, index, owner, data, clock, figures), sources, moved, clock, pace, figures);
     }
 
     /** The safe mark S. */

@@ -1,12 +1,23 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.runtime.Clock;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The state of the uploads, for health and metrics. Written by {@link TierUpload}; any thread reads. */
 public final class TierFigures {
-    /** Time without an answer after which the tier counts as away. It is above every deadline of a call. */
+    private static final Logger LOG = LoggerFactory.getLogger(TierFigures.class);
+
+    /** Time without an answer after which the tier counts as away. A bucket that is silent fails a call sooner. */
     private static final long SILENT_NS = 90_000_000_000L;
+
+    /** Further time for each byte of an upload: that of a line with 100 kbit/s. */
+    private static final long BYTE_NS = 80_000;
+
+    /** Lag beyond {@code tier.max_lag} that is worth a warning. */
+    private static final long LATE_MS = 60_000;
 
     private final Clock clock;
     private final long maxLagMs;
@@ -14,6 +25,11 @@ public final class TierFigures {
     private final LongAdder bytes = new LongAdder();
     private final LongAdder failures = new LongAdder();
     private volatile String trouble = "";
+    private volatile String deletionTrouble = "";
+    private volatile boolean limited;
+    /** Bytes of the uploads under way. */
+    private final AtomicLong sending = new AtomicLong();
+
     private volatile int streamsBehind;
     private volatile long behindSinceNs;
     /** Time of the last answer while something is asked; 0 if nothing is. */
@@ -24,7 +40,7 @@ public final class TierFigures {
         this.maxLagMs = maxLagMs;
     }
 
-    // ---- by the uploading thread
+    // ---- by the uploading threads
 
     void stored(long segmentBytes) {
         segments.increment();
@@ -38,6 +54,29 @@ public final class TierFigures {
 
     void good() {
         trouble = "";
+    }
+
+    void deletionFailed(String why) {
+        if (deletionTrouble.isEmpty()) {
+            LOG.warn("needless objects stay in the tier until they can be deleted: {}", why);
+        }
+        failures.increment();
+        deletionTrouble = why;
+    }
+
+    void deletesAgain() {
+        deletionTrouble = "";
+    }
+
+    /** @param holdsBack true if streams are due, and wait for the limit of uploads */
+    void limited(boolean holdsBack) {
+        limited = holdsBack;
+    }
+
+    /** @param uploadBytes size of an upload that begins; negative when it has ended */
+    void sends(long uploadBytes) {
+        asks(true);
+        sending.addAndGet(uploadBytes);
     }
 
     void asks(boolean something) {
@@ -73,12 +112,17 @@ public final class TierFigures {
 
     private boolean isSilent() {
         long asked = askedNs;
-        return asked != 0 && clock.monotonicNs() - asked > SILENT_NS;
+        return asked != 0 && clock.monotonicNs() - asked > SILENT_NS + BYTE_NS * sending.get();
     }
 
     /** Time since the oldest archived event that the tier lacks was archived; 0 if it has everything. */
     public long lagMs() {
         return streamsBehind == 0 ? 0 : Math.max(0, clock.monotonicNs() - behindSinceNs) / 1_000_000;
+    }
+
+    /** True if uploads are far behind {@code tier.max_lag}. */
+    public boolean isLagging() {
+        return lagMs() > maxLagMs + LATE_MS;
     }
 
     /** Anything that an operator must know, in words; empty if all is well. */
@@ -92,6 +136,10 @@ public final class TierFigures {
         if (!trouble.isEmpty()) {
             return trouble + "; " + behind;
         }
-        return lagMs > 2 * maxLagMs + 60_000 ? "the tier lags: " + behind : "";
+        if (isLagging()) {
+            return "the tier lags: " + behind
+                    + (limited ? "; tier.uploads_per_minute or cluster.uploads_per_minute holds them back" : "");
+        }
+        return deletionTrouble.isEmpty() ? "" : "needless objects stay in the tier: " + deletionTrouble;
     }
 }

@@ -15,6 +15,6 @@ public record TierListing(List<ObjectStore.Stored> objects, boolean ofShard) {
     }
 
     static TierListing of(ObjectStore store, boolean ofShard) throws IOException {
-        return new TierListing(store.list(StreamObjects.ROOT, "", Integer.MAX_VALUE), ofShard);
+        return new TierListing(FormatMark.checked(store.list(StreamObjects.ROOT)), ofShard);
     }
 }

@@ -4,7 +4,6 @@ import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.CopiedPages;
-import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -17,22 +16,22 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The objects of the tier, as the server that owns it stores and removes them. The epoch of the {@link TierOwner} stands in their names, so
- * an old server that comes back overwrites nothing. The owner is checked before each change, and again before a new segment counts. Nothing
- * is removed before what replaces it is stored. Calls block; one thread.
+ * an old server that comes back overwrites nothing. A new segment counts only after a look at the owner ({@link OwnerLook}). Nothing is
+ * removed before what replaces it is stored. Calls block. One thread at a time for each stream; the others only on the uploading thread.
  */
 final class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
@@ -41,46 +40,54 @@ final class TierObjects {
     /** The same while clients wait for uploads. These come many times a second, and each replaced segment stays for a while. */
     private static final long SMALL_AWAITED_BYTES = 32 << 10;
 
-    /** Time for which a replaced segment stays, because somebody may be reading it. */
-    private static final long REPLACED_NS = 600_000_000_000L;
-
-    /** Time after which deletions stop until the next turn, because uploads wait meanwhile. */
-    private static final long DELETING_NS = 500_000_000;
-
-    /** Most objects of a deleted stream that are listed for one turn. */
-    private static final int DELETED_MAX = 1_000;
-
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
-    /** File for a segment that is being packed. */
-    private final Path part;
+    private final TierWriter writer;
+    private final TierFigures figures;
     /** There if the data directory lacks events that only the tier has. */
     private final Path needed;
 
     private final Clock clock;
 
-    private long epoch;
-    /** Name of the newest record of each stream. */
-    private final Map<StreamObjects, String> records = new HashMap<>();
-    /** Newest segments that can't take more events. Their packed size doesn't tell that. */
-    private final Set<String> full = new HashSet<>();
+    final OwnerLook look;
+    final TierRecords records;
+    final TierDeletions deletions;
 
-    private final Deque<Replaced> replaced = new ArrayDeque<>();
+    /** The newest segment of each stream, as far as this server has stored or read it. */
+    private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
 
-    /** Objects to delete, oldest first. A later owner would find them needless again. */
-    private final Deque<String> expired = new ArrayDeque<>();
+    /**
+     * The facts that decide whether a segment is written again, so that an upload needn't read them.
+     *
+     * @param lost number of events that the archive had recorded as lost at the segment's end
+     * @param full true if the segment can't take more events. Its packed size doesn't tell that.
+     */
+    private record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
 
-    private record Replaced(String name, long atNs) {}
+    /** A segment that is stored, but doesn't count before {@link #confirm}. */
+    static final class Unconfirmed {
+        private final StreamObjects objects;
+        private final Foot foot;
+
+        private Unconfirmed(StreamObjects objects, Foot foot) {
+            this.objects = objects;
+            this.foot = foot;
+        }
+    }
 
     /** @param data the data directory */
-    TierObjects(ObjectStore store, TierIndex index, TierOwner owner, Path data, Clock clock) {
+    TierObjects(ObjectStore store, TierIndex index, TierOwner owner, Path data, Clock clock, TierFigures figures) {
         this.store = store;
         this.index = index;
         this.owner = owner;
-        this.part = data.resolve("segment.part");
         this.needed = data.resolve(Tier.NEEDED);
         this.clock = clock;
+        this.figures = figures;
+        look = new OwnerLook(owner, clock);
+        writer = new TierWriter(store, look, data);
+        deletions = new TierDeletions(store, look, clock, figures);
+        records = new TierRecords(store, writer, deletions);
     }
 
     // ---- owner and index
@@ -96,7 +103,7 @@ final class TierObjects {
                     "the tier is empty, but older events of this server are only there. Perhaps its disk isn't"
                             + " mounted, or tier.url was changed. If they aren't needed any more, remove " + needed);
         }
-        epoch = owner.begin(newest);
+        writer.begin(owner.begin(newest));
         Map<StreamObjects, List<Part>> parts = new HashMap<>();
         Map<StreamObjects, Position> pruned = new HashMap<>();
         for (ObjectStore.Stored object : owner.listForUploads().objects()) {
@@ -105,7 +112,7 @@ final class TierObjects {
             if (stream != null && range != null) {
                 parts.computeIfAbsent(stream, all -> new ArrayList<>()).add(new Part(object, range));
             } else if (stream != null && StreamObjects.isRecord(object.name())) {
-                records.put(stream, object.name());
+                records.listed(stream, object);
             } else if (stream != null) {
                 pruned.merge(stream, StreamObjects.prunedThrough(object.name()), Position::max);
             }
@@ -118,19 +125,22 @@ final class TierObjects {
             Set<Part> used = new HashSet<>(segments.parts());
             for (Part one : all) {
                 if (!one.range().through().isAfter(segments.skipped())) {
-                    expired.add(one.object().name());
+                    deletions.soon(one.object().name());
                 } else if (!used.contains(one) && segments.covers(one)) {
-                    replaced.add(new Replaced(one.object().name(), clock.monotonicNs()));
+                    deletions.afterReaders(one.object().name());
                 }
             }
         });
-        expired.addAll(owner.outdated());
+        owner.outdated().forEach(deletions::soon);
         index.loaded(copied);
     }
 
-    /** @throws IOException if another server has taken the tier over */
-    void throwUnlessOwner() throws IOException {
-        owner.check();
+    boolean isLoaded() {
+        return index.isLoaded();
+    }
+
+    void leave(StopMark mark) throws IOException {
+        owner.leave(mark);
     }
 
     /** Id of the last event that the tier has; {@link Position#ZERO} if there is none. */
@@ -173,82 +183,22 @@ final class TierObjects {
         }
     }
 
-    // ---- records
-
-    boolean hasRecord(StreamId stream) {
-        return records.containsKey(StreamObjects.of(stream));
-    }
-
-    /** Stores the stream's record, the content of its {@code stream.json}, unless the newest one is the same. */
-    void storeRecord(StreamId stream, String record) throws IOException {
-        StreamObjects objects = StreamObjects.of(stream);
-        String newest = records.get(objects);
-        if (newest == null || !isThere(newest) || !record.equals(StreamObjects.text(store, newest))) {
-            String name = objects.recordAfter(newest, epoch);
-            store(name, record);
-            records.put(objects, name);
-            if (newest != null) {
-                delete(newest);
-            }
-        }
-    }
-
-    private boolean isThere(String name) throws IOException {
-        return store.list(name, "", 1).stream().anyMatch(object -> object.name().equals(name));
-    }
-
-    private void delete(String name) throws IOException {
-        owner.check();
-        store.delete(name);
-    }
-
-    private void store(String name, String text) throws IOException {
-        owner.check();
-        store.putText(name, text, part);
-    }
-
-    /** Removes a deleted stream, its tombstone last: a start in between leaves it out. False if some is left for the next call. */
-    boolean remove(StreamId stream) throws IOException {
-        StreamObjects objects = StreamObjects.of(stream);
-        if (!hasRecord(stream)) {
-            return true;
-        }
-        storeRecord(stream, new StreamRecord(stream, Map.of(), 0, true).format());
+    /** Begins the removal of a deleted stream. */
+    void bury(StreamId stream) throws IOException {
+        records.bury(stream, owner.isOfShard());
         index.forget(stream);
-        String last = records.get(objects);
-        List<ObjectStore.Stored> some = store.list(objects.folder(), "", DELETED_MAX);
-        Deque<String> left = new ArrayDeque<>(some.stream()
-                .map(ObjectStore.Stored::name)
-                .filter(name -> !name.equals(last))
-                .toList());
-        deleteSome(left);
-        if (!left.isEmpty() || some.size() == DELETED_MAX) {
-            return false;
-        }
-        if (last != null) {
-            delete(last);
-        }
-        records.remove(objects);
-        return true;
-    }
-
-    /** Deletes objects from the head of a queue, for one turn. */
-    private void deleteSome(Deque<String> names) throws IOException {
-        long sinceNs = clock.monotonicNs();
-        while (!names.isEmpty() && clock.monotonicNs() - sinceNs < DELETING_NS) {
-            delete(names.element());
-            names.remove();
-        }
+        feet.remove(StreamObjects.of(stream));
     }
 
     // ---- segments
 
     /**
-     * Stores the next segment of a stream; returns its size, or 0 if there is nothing new.
+     * Stores the next segment of a stream; null if there is nothing new.
      *
      * @param awaited true if a client waits for it
      */
-    long storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
+    @Nullable
+    Unconfirmed storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
             throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
@@ -261,13 +211,13 @@ final class TierObjects {
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
-                && isWrittenAgain(segments.last(), archive, awaited)) {
-            long stored = storeFrom(
+                && isWrittenAgain(objects, segments.last(), archive, awaited)) {
+            Unconfirmed longer = storeFrom(
                     objects, archive, segments, segments.last().range().after());
-            if (stored > 0) {
-                return stored;
+            if (longer != null) {
+                return longer;
             }
-            full.add(segments.last().object().name());
+            feet.put(objects, new Foot(segments.last(), 0, 0, true));
         }
         return storeFrom(objects, archive, segments, segments.through());
     }
@@ -289,18 +239,23 @@ final class TierObjects {
      * True if the newest segment is small, or mostly a checkpoint, and the archive still has all its events. If files were lost since, the segment
      * must stay as it is. Other losses count as well, which costs an object.
      */
-    private boolean isWrittenAgain(Part newest, ArchiveReader archive, boolean awaited) throws IOException {
-        if (newest.range().after().isBefore(localBegin(archive))
-                || full.contains(newest.object().name())) {
+    private boolean isWrittenAgain(StreamObjects objects, Part newest, ArchiveReader archive, boolean awaited)
+            throws IOException {
+        if (newest.range().after().isBefore(localBegin(archive))) {
             return false;
         }
         long smallBytes = awaited ? SMALL_AWAITED_BYTES : SMALL_BYTES;
         ArchiveCount now = archive.count();
         try {
-            Segment segment = Segment.open(store, newest.object());
-            return newest.object().bytes() < smallBytes + 2 * segment.checkpointBytes()
+            Foot foot = feet.get(objects);
+            if (foot == null || !foot.part().equals(newest)) {
+                Segment segment = Segment.open(store, newest.object());
+                foot = new Foot(newest, segment.checkpointBytes(), ArchiveCopy.lost(segment.end()), false);
+            }
+            return !foot.full()
+                    && newest.object().bytes() < smallBytes + 2 * foot.checkpointBytes()
                     && now.missing() == 0
-                    && ArchiveCopy.lost(segment.end()) == now.lost();
+                    && foot.lost() == now.lost();
         } catch (SegmentCodec.Damaged e) {
             return newest.object().bytes() < smallBytes;
         } catch (IOException e) {
@@ -312,73 +267,79 @@ final class TierObjects {
         }
     }
 
-    /** Stores what follows {@code after}; 0 if that adds nothing to the segments. */
-    private long storeFrom(StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after)
-            throws IOException {
+    /** Stores what follows {@code after}; null if that adds nothing to the segments. */
+    private @Nullable Unconfirmed storeFrom(
+            StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after) throws IOException {
+        Path file = writer.scratch();
         try {
-            SegmentPacker packer = new SegmentPacker(archive.copy(after), epoch);
-            try (OutputStream out = Files.newOutputStream(part)) {
+            ArchiveCopy copy = archive.copy(after);
+            SegmentPacker packer = new SegmentPacker(copy, writer.epoch());
+            try (OutputStream out = Files.newOutputStream(file)) {
                 for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
                     out.write(piece);
                 }
             }
             if (!packer.through().isAfter(segments.through())) {
-                return 0;
+                return null;
             }
-            StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), epoch);
-            ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(part));
-            owner.check();
-            store.put(stored.name(), part);
-            if (!store.list(stored.name(), "", 1).contains(stored)) {
-                throw new IOException(stored.name() + " was stored, but isn't there as a whole");
+            StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
+            ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
+            figures.sends(stored.bytes());
+            try {
+                writer.put(stored.name(), file);
+            } finally {
+                figures.sends(-stored.bytes());
             }
-            // A successor may have listed the tier before the segment was there.
-            owner.check();
-            publish(objects, segments, new Part(stored, range));
-            if (packer.isFull()) {
-                full.add(stored.name());
-            }
-            return stored.bytes();
+            long lost = ArchiveCopy.lost(copy.end());
+            return new Unconfirmed(
+                    objects, new Foot(new Part(stored, range), packer.checkpointBytes(), lost, packer.isFull()));
         } finally {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(file);
         }
     }
 
-    private void publish(StreamObjects objects, SegmentChain before, Part stored) {
-        SegmentChain segments = before.with(stored);
-        index.put(objects, new Copied(segments, index.of(objects).start()));
-        for (Part old : before.parts()) {
-            full.remove(old.object().name());
-            if (!segments.parts().contains(old)) {
-                replaced.add(new Replaced(old.object().name(), clock.monotonicNs()));
-            }
+    /** Lets segments count, if the tier is still ours. Otherwise a successor may have listed the tier before they were there. */
+    void confirm(List<Unconfirmed> stored) throws IOException {
+        if (!stored.isEmpty()) {
+            look.now();
+            stored.forEach(segment -> publish(segment.objects, segment.foot));
         }
     }
 
-    /** Removes some segments that were pruned, or that longer ones have replaced some time ago. */
-    void removeExpired() throws IOException {
-        while (!replaced.isEmpty() && clock.monotonicNs() - replaced.element().atNs() > REPLACED_NS) {
-            expired.add(replaced.remove().name());
+    private void publish(StreamObjects objects, Foot foot) {
+        Copied before = index.of(objects);
+        SegmentChain segments = before.segments().with(foot.part());
+        index.put(objects, new Copied(segments, before.start()));
+        feet.put(objects, foot);
+        figures.stored(foot.part().object().bytes());
+        List<Part> old = before.segments().parts();
+        for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
+            deletions.afterReaders(replaced.object().name());
         }
-        deleteSome(expired);
     }
 
     // ---- the beginning
 
     /**
-     * Reads where the copy begins, if readers need that because the local archive doesn't go back as far.
+     * True if readers need to know where the copy begins, because the local archive doesn't go back as far. Doesn't block.
      *
      * @param filesLeave true if they will need it as soon as there are several local files
      */
+    boolean lacksStart(StreamId stream, ArchiveReader archive, boolean filesLeave) {
+        Copied copied = index.of(stream);
+        return copied.start() == null
+                && !copied.segments().isEmpty()
+                && (!archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes()));
+    }
+
+    /** Reads where the copy begins, if {@link #lacksStart}. */
     void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave) throws IOException {
-        StreamObjects objects = StreamObjects.of(stream);
-        Copied copied = index.of(objects);
-        boolean needsIt = !archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes());
-        if (copied.start() == null && !copied.segments().isEmpty() && needsIt) {
+        if (lacksStart(stream, archive, filesLeave)) {
             if (!Files.exists(needed)) {
                 Files.writeString(needed, "Older events of this server are only in the tier (tier.url).\n");
             }
-            index.put(objects, new Copied(copied.segments(), start(copied.segments())));
+            SegmentChain segments = index.of(stream).segments();
+            index.put(StreamObjects.of(stream), new Copied(segments, start(segments)));
         }
     }
 
@@ -394,10 +355,9 @@ final class TierObjects {
         return start == null ? new CopiedPages.Start(after, 0, after.next()) : start;
     }
 
-    /** Removes the oldest segments, as far as the stream's limits want that. Those that a start needs stay. */
-    void prune(StreamId stream, StreamSettings settings) throws IOException {
-        StreamObjects objects = StreamObjects.of(stream);
-        SegmentChain segments = index.of(objects).segments();
+    /** Number of the oldest segments that the stream's limits want removed. Those that a start needs stay. Doesn't block. */
+    int expired(StreamId stream, StreamSettings settings) {
+        SegmentChain segments = index.of(stream).segments();
         boolean byAge =
                 settings.archiveMaxAgeMs() != Units.NONE && !stream.generation().isAdopted();
         long oldestMs = byAge ? clock.wallMs() - settings.archiveMaxAgeMs() : 0;
@@ -413,17 +373,25 @@ final class TierObjects {
             bytes -= oldest.object().bytes();
             gone++;
         }
-        if (gone > 0 && clock.trouble().isEmpty()) {
+        return gone > 0 && clock.trouble().isEmpty() ? gone : 0;
+    }
+
+    /** Removes the segments that are {@link #expired}. */
+    void prune(StreamId stream, StreamSettings settings) throws IOException {
+        int gone = expired(stream, settings);
+        if (gone > 0) {
+            StreamObjects objects = StreamObjects.of(stream);
+            SegmentChain segments = index.of(objects).segments();
             SegmentChain left = segments.from(gone);
             String marker = objects.pruned(left.skipped());
-            store(marker, "{}\n");
+            writer.putText(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
             for (Part old : segments.parts().subList(0, gone)) {
-                expired.add(old.object().name());
+                deletions.soon(old.object().name());
             }
-            for (ObjectStore.Stored older : store.list(objects.pruned(), "", Integer.MAX_VALUE)) {
+            for (ObjectStore.Stored older : store.list(objects.pruned())) {
                 if (older.name().compareTo(marker) < 0) {
-                    delete(older.name());
+                    deletions.soon(older.name());
                 }
             }
         }

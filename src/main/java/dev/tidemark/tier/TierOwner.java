@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server's claim to a tier. Owners are counted: each has an object <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name
  * counts. A new owner stores its claim before it lists anything else. So it finds every object that its predecessor stored before a
- * successful {@link #check}. Calls block; one thread.
+ * successful {@link #check}. A server that stops with everything copied adds a last claim, which holds a {@link StopMark}. Calls block; one
+ * thread at a time.
  */
 public final class TierOwner {
     private static final String OWNERS = "owner/";
     private static final Pattern OF_SHARD = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
+
+    /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
+    private static final String STOPPED = "-stopped";
 
     /** Number of claims that stay, for people who look into a failure. Only the newest one is needed. */
     static final int CLAIMS_KEPT = 8;
@@ -23,6 +27,7 @@ public final class TierOwner {
     private final ObjectStore store;
     private final String server;
     private final Path data;
+    private final long shardEpoch;
     private final boolean ofShard;
 
     /** Name of our object; empty before {@link #begin}. */
@@ -32,7 +37,7 @@ public final class TierOwner {
     private @Nullable TierListing restored;
 
     /** The claims at the last look, oldest first. */
-    private List<String> claims = List.of();
+    private List<ObjectStore.Stored> claims = List.of();
 
     private volatile boolean fenced;
 
@@ -44,8 +49,13 @@ public final class TierOwner {
     public TierOwner(ObjectStore store, String id, long shardEpoch, Path data) {
         this.store = store;
         this.ofShard = shardEpoch > 0;
-        this.server = ofShard ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
+        this.shardEpoch = shardEpoch;
+        this.server = server(id);
         this.data = data;
+    }
+
+    private String server(String id) {
+        return ofShard ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
     }
 
     boolean isOfShard() {
@@ -89,23 +99,47 @@ public final class TierOwner {
 
     /** The claims that {@link #newest} has seen, and that can be deleted. */
     List<String> outdated() {
-        return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT));
-    }
-
-    private static List<String> claims(ObjectStore store) throws IOException {
-        return store.list(OWNERS, "", Integer.MAX_VALUE).stream()
+        return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream()
                 .map(ObjectStore.Stored::name)
                 .toList();
     }
 
-    private static String last(List<String> claims) {
-        return claims.isEmpty() ? "" : claims.get(claims.size() - 1);
+    private static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
+        return FormatMark.checked(store.list(OWNERS));
+    }
+
+    private static String last(List<ObjectStore.Stored> claims) {
+        return claims.isEmpty() ? "" : claims.get(claims.size() - 1).name();
     }
 
     /** Stores our claim as the successor of another one, from {@link #newest}. */
     public void succeed(String newest) throws IOException {
-        name = OWNERS + StreamObjects.number(epochOf(newest) + 1) + "_" + server;
+        name = after(newest, server);
         store.putText(name, "{}\n", data.resolve("owner.part"));
+    }
+
+    private static String after(String claim, String server) {
+        return OWNERS + StreamObjects.number(epochOf(claim) + 1) + "_" + server;
+    }
+
+    /**
+     * Ends our claim with a mark. Even a restart of this server has to store a new claim then, which ends the mark.
+     *
+     * @throws IOException if the tier isn't ours any more
+     */
+    void leave(StopMark mark) throws IOException {
+        String newest = newest();
+        if (!newest.equals(name)) {
+            throw lostTo(newest);
+        }
+        store.putText(after(name, server(STOPPED)), mark.format(), data.resolve("owner.part"));
+    }
+
+    /** The mark in the claim that {@link #newest} has found; null if that owner didn't stop with everything copied. */
+    public @Nullable StopMark newestMark() throws IOException {
+        return last(claims).endsWith(STOPPED)
+                ? StopMark.parse(StreamObjects.text(store, claims.get(claims.size() - 1)))
+                : null;
     }
 
     /**
@@ -129,9 +163,7 @@ public final class TierOwner {
 
     /** @throws IOException if another server has taken the tier over, or if a shard's claim is gone */
     void check() throws IOException {
-        List<ObjectStore.Stored> fromOurs = store.list(OWNERS, name.substring(0, name.length() - 1), 2);
-        String last =
-                fromOurs.isEmpty() ? "" : fromOurs.get(fromOurs.size() - 1).name();
+        String last = last(claims(store));
         if (last.compareTo(name) > 0) {
             fenced = true;
             throw lostTo(last);

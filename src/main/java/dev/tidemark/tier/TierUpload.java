@@ -1,36 +1,39 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Copies the archives into the tier, behind the fold. A stream is due when much was folded since its last segment, or when something has been
  * waiting for {@code tier.max_lag}. Uploads for age are limited, oldest first: with many slow streams the lag grows, not the bill.
  *
- * <p>After a failure everything is tried again later. Nothing that a failed upload left behind does harm: the next segment covers it. Calls
- * block; one thread, which owns everything here but the figures.
+ * <p>Streams are uploaded side by side, one segment each, and one look at the owner then confirms all these segments. A stream that fails
+ * holds up no other, and is tried again later. Nothing that a failed upload left behind does harm: the next segment covers it. Calls block;
+ * one thread, which owns everything here but the figures. It lends the {@link StreamUpload} of a stream to one other thread at a time.
  */
 public final class TierUpload {
     private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
@@ -39,15 +42,23 @@ public final class TierUpload {
     /** Segments of one stream before others have their turn. */
     private static final int TURN_SEGMENTS = 8;
 
+    /** Bytes of local files from which a stream's upload counts as large. */
+    private static final long LARGE_BYTES = 1 << 20;
+
+    /** Most small segments that wait for one look at the owner. */
+    private static final int CONFIRMED_MAX = 512;
+
     /** Records that are compared in one beat. */
-    private static final int BEAT_RECORDS = 16;
+    private static final int BEAT_RECORDS = 128;
+
+    /** Failed streams after which a round gives up, because the store seems to be away. */
+    private static final int FAILURES_MAX = 16;
 
     /** Time after {@link #finish} without uploads for age. The next owner of a shard would have to copy those streams again. */
     private static final long FINISHED_NS = 3_000_000_000L;
 
     private static final long RETRY_NS_MIN = 1_000_000_000L;
     private static final long RETRY_NS_MAX = 30_000_000_000L;
-    private static final long OWNER_LOOK_NS = 60_000_000_000L;
 
     private final TierObjects objects;
     private final Supplier<Collection<Source>> sources;
@@ -56,21 +67,17 @@ public final class TierUpload {
     private final long maxLagNs;
     private final int uploadsPerMinute;
     private final boolean filesLeave;
-    private final Map<StreamId, Progress> streams = new HashMap<>();
-
-    /** Streams whose stored records may be older than their settings, because an earlier server had no time to store them. */
-    private final Deque<StreamId> uncompared = new ArrayDeque<>();
+    private final Map<StreamId, StreamUpload> streams = new HashMap<>();
 
     private final TierFigures figures;
 
     private volatile boolean stopped;
 
-    /** True if the last run has left objects of a deleted stream for the next one. */
-    private boolean deleting;
+    /** The failures of streams in the present round. Any thread. */
+    private final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
 
     private double uploadsLeft;
     private long countedNs;
-    private long ownerSeenNs;
     private long restsUntilNs;
     private long retryAtNs;
     private long retryNs = RETRY_NS_MIN;
@@ -82,23 +89,9 @@ public final class TierUpload {
      */
     public record Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive) {}
 
-    /** Progress of one stream. */
-    private static final class Progress {
-        private Source source;
-        /** True if the local archive was opened, so that its W is known. */
-        private boolean known;
-        /** Settings at the last look at the stream's record; null before that. */
-        private @Nullable StreamSettings recorded;
-        /** Time since when the tier lacks something; 0 if it has everything. */
-        private long behindSinceNs;
-        /** Bytes of the local files when the last segment was stored. */
-        private long bytesThen;
-        /** True if the last turn ended before everything was copied. */
-        private boolean goesOn;
-
-        Progress(Source source) {
-            this.source = source;
-        }
+    /** Work on one stream that waits for the store. */
+    private interface Step {
+        void run(StreamUpload stream) throws IOException;
     }
 
     TierUpload(
@@ -133,75 +126,103 @@ public final class TierUpload {
         }
     }
 
-    /** Uploads everything that the tier lacks, before the server stops. */
+    /** Uploads everything that the tier lacks, before the server stops. Tries again after failures, as long as some segments get through. */
     public void finish() {
-        run(true);
+        long before;
+        do {
+            before = figures.segments();
+            run(true);
+        } while (!stopped && !figures.isReached() && figures.segments() > before);
         restsUntilNs = clock.monotonicNs() + FINISHED_NS;
     }
 
     /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
-    public void finishDeleting() {
-        while (deleting) {
-            run(false);
+    public void finishDeleting() throws IOException {
+        boolean more = figures.isReached();
+        while (more && !stopped && objects.records.areBeingRemoved()) {
+            more = objects.deletions.turn();
         }
     }
 
     /** Uploads the folded events of one stream at once, because they can't wait. The safe mark tells how far that got. */
     public void now(Source source) throws IOException {
+        now(List.of(source));
+    }
+
+    /** The same for several streams. */
+    public void now(Collection<Source> urgent) throws IOException {
         try {
+            failures.clear();
             objects.load();
-            look(source);
-            Progress stream = streams.get(source.id());
-            if (stream != null && stream.behindSinceNs != 0) {
-                upload(stream, false, true);
+            List<StreamUpload> behind = new ArrayList<>(look(urgent));
+            behind.removeIf(stream -> stream.behindSinceNs == 0);
+            if (!behind.isEmpty()) {
+                objects.look.now();
+                upload(behind, false, true);
             }
+            throwIfAnyFailed();
         } finally {
             figures.asks(false);
         }
     }
 
-    /** Removes the copy of a deleted stream, also one that this server never had. False if some is left for the next call. */
-    public boolean remove(StreamId stream) throws IOException {
+    /** Removes the copies of deleted streams, also of those that this server never had. Returns those of which nothing is left. */
+    public List<StreamId> remove(Collection<StreamId> deleted) throws IOException {
         objects.load();
-        streams.remove(stream);
-        return objects.remove(stream);
+        bury(deleted);
+        var unused = objects.deletions.turn();
+        return deleted.stream()
+                .filter(stream -> !objects.records.isBeingRemoved(stream))
+                .toList();
     }
 
-    /** Ends uploads under way after the present segment. Any thread. */
+    /** Ends uploads under way after the present segments. Any thread. */
     public void stop() {
         stopped = true;
     }
 
+    /** True if the tier is known to have a stream up to a position. Any thread; doesn't block. */
+    public boolean has(StreamId stream, Position through) {
+        return objects.records.has(stream) && !through.isAfter(objects.through(stream));
+    }
+
+    /** True once this server has claimed and listed the tier. Any thread. */
+    public boolean hasClaimed() {
+        return objects.isLoaded();
+    }
+
+    /** Ends this server's time as the owner, and tells the next one that nothing is missing. */
+    public void leave(StopMark mark) throws IOException {
+        stop();
+        objects.leave(mark);
+    }
+
     private void run(boolean everything) {
-        deleting = false;
         if (stopped) {
             return;
         }
         figures.asks(true);
         try {
+            failures.clear();
             objects.load();
-            lookAtOwner();
             Collection<Source> present = sources.get();
             boolean first = streams.isEmpty() && !present.isEmpty();
-            if (first) {
-                SideBySide.run(present, this::learnStart, learnt -> {});
+            var unused = look(present);
+            List<StreamId> gone = gone(present);
+            List<StreamUpload> due = due(everything);
+            tellLag();
+            if (everything && !due.isEmpty()) {
+                objects.look.now();
             }
-            for (Source source : present) {
-                if (!stopped) {
-                    look(source);
-                }
-            }
-            for (Progress stream : due(everything)) {
-                if (!stopped) {
-                    upload(stream, everything, false);
-                }
-            }
+            objects.look.nowAndThen();
+            upload(due, everything, false);
+            bury(gone);
             // Clients wait for the first look.
             if (!first && !stopped) {
                 compareRecords();
-                objects.removeExpired();
+                var unusedMore = objects.deletions.turn();
             }
-            removeGone(present);
+            throwIfAnyFailed();
             figures.good();
             retryNs = RETRY_NS_MIN;
         } catch (IOException e) {
@@ -217,128 +238,119 @@ public final class TierUpload {
         }
     }
 
-    private void lookAtOwner() throws IOException {
-        long now = clock.monotonicNs();
-        if (ownerSeenNs == 0 || now - ownerSeenNs > OWNER_LOOK_NS) {
-            objects.throwUnlessOwner();
-            ownerSeenNs = now | 1;
+    /** Takes a step for each stream, side by side. Returns the streams whose step has ended well. */
+    private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
+        List<StreamUpload> good = new ArrayList<>();
+        SideBySide.run(some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
+        return good;
+    }
+
+    private Optional<StreamUpload> attempt(StreamUpload stream, Step step) {
+        if (stopped || failures.size() >= FAILURES_MAX) {
+            return Optional.empty();
+        }
+        try {
+            step.run(stream);
+            stream.failed = 0;
+            figures.asks(true);
+            return Optional.of(stream);
+        } catch (IOException e) {
+            stream.failed++;
+            failures.add(e);
+        } catch (RuntimeException e) {
+            // The stream was just deleted, or its files can't be read: the fold tells of that.
+            Level level =
+                    stream.known && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
+            LOG.atLevel(level).log("{} can't be copied to the tier now: {}", stream.id(), e.getMessage());
+        }
+        return Optional.empty();
+    }
+
+    private void throwIfAnyFailed() throws IOException {
+        IOException first = failures.peek();
+        if (first != null) {
+            throw first;
         }
     }
 
     // ---- what is due
 
-    /** Does the slow part of the first {@link #look} at a stream. Any thread. */
-    private Source learnStart(Source source) throws IOException {
-        try {
-            ArchiveReader archive = source.archive().get();
-            archive.open();
-            objects.learnStart(source.id(), archive, filesLeave);
-            figures.asks(true);
-        } catch (RuntimeException e) {
-            LOG.debug("{} is left to its first look: {}", source.id(), e.getMessage());
+    /** Finds out what the tier lacks of some streams. Most of them need no request for that. */
+    private List<StreamUpload> look(Collection<Source> some) throws IOException {
+        List<StreamUpload> all = new ArrayList<>();
+        List<StreamUpload> unsettled = new ArrayList<>();
+        for (Source source : some) {
+            StreamUpload stream =
+                    streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave));
+            stream.source = source;
+            all.add(stream);
+            if (stream.isSettled()) {
+                compare(stream);
+            } else {
+                unsettled.add(stream);
+            }
         }
-        return source;
+        if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
+            objects.look.now();
+        }
+        unsettled.sort(Comparator.comparingInt(stream -> stream.failed));
+        ProgressLog progress = new ProgressLog(clock, LOG::info);
+        AtomicInteger done = new AtomicInteger();
+        var unused = each(unsettled, stream -> {
+            stream.settle();
+            int count = done.incrementAndGet();
+            progress.moved(() -> count + " of " + unsettled.size() + " streams are compared with the tier");
+        });
+        unsettled.stream().filter(stream -> stream.known).forEach(this::compare);
+        return all;
     }
 
-    private void look(Source source) throws IOException {
-        Progress stream = streams.computeIfAbsent(source.id(), id -> new Progress(source));
-        stream.source = source;
-        try {
-            ArchiveReader archive = source.archive().get();
-            if (!stream.known) {
-                archive.open();
-                objects.forgetDamagedEnd(source.id(), archive);
-                stream.known = true;
-                stream.bytesThen = objects.through(source.id()).equals(Position.ZERO) ? 0 : archive.bytes();
-            }
-            if (!source.settings().equals(stream.recorded)) {
-                if (stream.recorded != null || !objects.hasRecord(source.id())) {
-                    objects.storeRecord(source.id(), record(archive));
-                } else {
-                    uncompared.add(source.id());
-                }
-                stream.recorded = source.settings();
-            }
-            objects.prune(source.id(), source.settings());
-            copied(source.id(), archive);
-            boolean behind = archive.readableThrough().isAfter(objects.through(source.id()));
-            if (!behind) {
-                stream.behindSinceNs = 0;
-            } else if (stream.behindSinceNs == 0) {
-                stream.behindSinceNs = clock.monotonicNs() | 1;
-            }
-            figures.asks(true);
-        } catch (RuntimeException e) {
-            // The stream was just deleted, or its files can't be read: the fold tells of that.
-            LOG.debug("{} isn't copied now: {}", source.id(), e.getMessage());
-            stream.behindSinceNs = 0;
+    /** Tells readers and trims how far the copy is. */
+    private void compare(StreamUpload stream) {
+        if (stream.compare(clock.monotonicNs())) {
+            moved.accept(stream.id());
         }
     }
 
     private void compareRecords() throws IOException {
-        for (int i = 0; i < BEAT_RECORDS && !uncompared.isEmpty(); i++) {
-            Progress stream = streams.get(uncompared.element());
-            try {
-                if (stream != null) {
-                    objects.storeRecord(
-                            stream.source.id(), record(stream.source.archive().get()));
-                }
-            } catch (RuntimeException e) {
-                LOG.debug("the record of {} is left to its next upload: {}", uncompared.element(), e.getMessage());
-            }
-            uncompared.remove();
-        }
-    }
-
-    /** Tells readers and trims how far the copy is. */
-    private void copied(StreamId stream, ArchiveReader archive) throws IOException {
-        objects.learnStart(stream, archive, filesLeave);
-        if (objects.moveSafeMark(stream, archive)) {
-            moved.accept(stream);
-        }
-    }
-
-    private static String record(ArchiveReader archive) {
-        try {
-            return archive.copy(Position.ZERO).record();
-        } catch (IOException e) {
-            throw Disk.failed("the record of a stream can't be read", e);
-        }
+        List<StreamUpload> some = streams.values().stream()
+                .filter(stream -> stream.uncompared)
+                .limit(BEAT_RECORDS)
+                .toList();
+        var unused = each(some, StreamUpload::storeRecord);
     }
 
     /** The streams to upload now, in the order in which they began to wait. */
-    private List<Progress> due(boolean everything) {
+    private List<StreamUpload> due(boolean everything) {
         long now = clock.monotonicNs();
         uploadsLeft = Math.min(uploadsPerMinute, uploadsLeft + (now - countedNs) / 60e9 * uploadsPerMinute);
         countedNs = now;
-        List<Progress> waiting = new ArrayList<>(streams.values());
+        List<StreamUpload> waiting = new ArrayList<>(streams.values());
         waiting.removeIf(stream -> stream.behindSinceNs == 0);
-        waiting.sort(Comparator.comparingLong(stream -> stream.behindSinceNs - now));
-        List<Progress> due = new ArrayList<>();
-        for (Progress stream : waiting) {
-            if (everything || stream.goesOn || isLarge(stream)) {
+        waiting.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
+                .thenComparingLong(stream -> stream.behindSinceNs - now));
+        boolean limited = false;
+        List<StreamUpload> due = new ArrayList<>();
+        for (StreamUpload stream : waiting) {
+            if (everything || stream.goesOn || stream.newBytes() >= BYTES_DUE) {
                 due.add(stream);
-            } else if (now - stream.behindSinceNs >= maxLagNs && uploadsLeft >= 1 && now - restsUntilNs >= 0) {
-                uploadsLeft--;
-                due.add(stream);
+            } else if (now - stream.behindSinceNs >= maxLagNs && now - restsUntilNs >= 0) {
+                limited = uploadsLeft < 1;
+                if (!limited) {
+                    uploadsLeft--;
+                    due.add(stream);
+                }
             }
         }
+        figures.limited(limited);
         return due;
-    }
-
-    private static boolean isLarge(Progress stream) {
-        try {
-            return stream.source.archive().get().bytes() - stream.bytesThen >= BYTES_DUE;
-        } catch (RuntimeException gone) {
-            return false;
-        }
     }
 
     private void tellLag() {
         long now = clock.monotonicNs();
         int behind = 0;
         long longestNs = 0;
-        for (Progress stream : streams.values()) {
+        for (StreamUpload stream : streams.values()) {
             if (stream.behindSinceNs != 0) {
                 behind++;
                 longestNs = Math.max(longestNs, now - stream.behindSinceNs);
@@ -347,45 +359,76 @@ public final class TierUpload {
         figures.behind(behind, now - longestNs);
     }
 
-    // ---- work on one stream
+    // ---- uploads
 
-    private void upload(Progress stream, boolean everything, boolean awaited) throws IOException {
-        Source source = stream.source;
-        try {
-            ArchiveReader archive = source.archive().get();
-            objects.storeRecord(source.id(), record(archive));
-            long bytes = archive.bytes();
-            Position end = archive.readableThrough();
-            boolean more = true;
-            for (int i = 0; more && !stopped && (everything || i < TURN_SEGMENTS); i++) {
-                figures.asks(true);
-                long stored = objects.storeSegment(source.id(), source.settings(), archive, awaited);
-                if (stored > 0) {
-                    figures.stored(stored);
-                    copied(source.id(), archive);
+    /** Gives each stream a turn. Small streams go first, so that their safe marks don't wait for large uploads. */
+    private void upload(List<StreamUpload> due, boolean everything, boolean awaited) throws IOException {
+        Map<Boolean, List<StreamUpload>> bySize =
+                due.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
+        ProgressLog progress = new ProgressLog(clock, LOG::info);
+        int done = 0;
+        for (boolean large : List.of(false, true)) {
+            List<StreamUpload> all = bySize.getOrDefault(large, List.of());
+            int atOnce = large ? SideBySide.LARGE_THREADS : CONFIRMED_MAX;
+            for (int from = 0; from < all.size(); from += atOnce) {
+                List<StreamUpload> left = all.subList(from, Math.min(all.size(), from + atOnce));
+                int size = left.size();
+                for (int turn = 0; !left.isEmpty() && (everything || turn < TURN_SEGMENTS); turn++) {
+                    left = storeOneEach(left, turn == 0, awaited);
+                    int count = done + size - left.size();
+                    progress.moved(() -> count + " of " + due.size() + " streams are copied to the tier");
                 }
-                more = stored > 0 && end.isAfter(objects.through(source.id()));
+                done += size;
             }
-            stream.goesOn = more;
-            stream.bytesThen = bytes;
-            stream.behindSinceNs = more ? clock.monotonicNs() | 1 : 0;
-        } catch (ArchiveException e) {
-            LOG.warn("{} can't be copied to the tier now: {}", source.id(), e.getMessage());
         }
     }
 
-    /** Removes the copies of streams that were deleted since this server has started. All others stay: their files may just be missing. */
-    private void removeGone(Collection<Source> present) throws IOException {
+    /** Stores and confirms the next segment of each stream. Returns the streams whose turns go on. */
+    private List<StreamUpload> storeOneEach(List<StreamUpload> some, boolean turnBegins, boolean awaited)
+            throws IOException {
+        long beganNs = clock.monotonicNs();
+        List<StreamUpload> good = each(some, stream -> stream.storeSegment(turnBegins, awaited));
+        objects.confirm(good.stream()
+                .map(stream -> stream.stored)
+                .filter(Objects::nonNull)
+                .toList());
+        var unused = each(good.stream().filter(stream -> !stream.isSettled()).toList(), StreamUpload::settle);
+        for (StreamUpload stream : good) {
+            stream.confirmed(beganNs);
+            compare(stream);
+        }
+        return good.stream().filter(stream -> stream.goesOn).toList();
+    }
+
+    // ---- deleted streams
+
+    /** The streams that were deleted since this server has started. The copies of all others stay: their files may just be missing. */
+    private List<StreamId> gone(Collection<Source> present) {
         Set<StreamId> gone = new HashSet<>(streams.keySet());
         present.forEach(source -> gone.remove(source.id()));
-        for (StreamId stream : gone) {
-            Progress last = Objects.requireNonNull(streams.get(stream));
+        for (StreamId id : gone) {
+            StreamUpload last = Objects.requireNonNull(streams.get(id));
             last.behindSinceNs = 0;
-            if (!last.known || objects.remove(stream)) {
-                streams.remove(stream);
-            } else {
-                deleting = true;
+            if (!last.known) {
+                streams.remove(id);
             }
+        }
+        return gone.stream().filter(streams::containsKey).toList();
+    }
+
+    private void bury(Collection<StreamId> deleted) throws IOException {
+        List<StreamId> fresh = deleted.stream()
+                .filter(stream -> !objects.records.isBeingRemoved(stream))
+                .toList();
+        if (!fresh.isEmpty()) {
+            objects.look.now();
+            SideBySide.run(
+                    fresh,
+                    stream -> {
+                        objects.bury(stream);
+                        return stream;
+                    },
+                    streams::remove);
         }
     }
 }

@@ -114,7 +114,7 @@ class ShardIT {
         }
 
         void start(long epoch) {
-            await(shards.start(0, epoch));
+            await(shards.start(0, epoch, false));
             await(shards.server(0).listen());
             api = new Api(shards.server(0).url());
         }
@@ -206,7 +206,7 @@ class ShardIT {
         assertEquals(List.of("1", "2", "3"), next.api.payloads(Api.stream("orders") + "/events"));
 
         // A starter that was late itself disturbs nobody.
-        Future<Void> late2 = new Host("late").shards.start(0, 2);
+        Future<Void> late2 = new Host("late").shards.start(0, 2, false);
         assertThrows(CompletionException.class, () -> await(late2));
         assertEquals(201, next.produce(3, "4").status());
         await(next.shards.stop(0, true));
@@ -364,7 +364,7 @@ class ShardIT {
         assertEquals(List.of("2"), next.payloads("again"));
         Awaitility.await().until(() -> !redis.ask("KEYS", "*").toString().contains(":deleted"));
         String objects =
-                new DirectoryStore(data.resolve("tier")).list("", "", 100).toString();
+                new DirectoryStore(data.resolve("tier")).list("shard-0/s/").toString();
         assertFalse(objects.contains(gone) || objects.contains(replaced), objects);
 
         Host third = owner(3);

@@ -28,7 +28,7 @@ final class FaultyStore implements ObjectStore {
         this.random = random;
     }
 
-    private void mayFail(String when) throws IOException {
+    private synchronized void mayFail(String when) throws IOException {
         calls++;
         if (random.nextInt(100) < failing || calls == failingCall) {
             throw new IOException("the store is away " + when);
@@ -50,9 +50,9 @@ final class FaultyStore implements ObjectStore {
     }
 
     @Override
-    public List<Stored> list(String prefix, String after, int max) throws IOException {
+    public List<Stored> list(String prefix) throws IOException {
         mayFail("for a listing");
-        return store.list(prefix, after, max);
+        return store.list(prefix);
     }
 
     @Override

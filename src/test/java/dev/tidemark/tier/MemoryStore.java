@@ -5,11 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Objects in memory. */
 final class MemoryStore implements ObjectStore {
-    final TreeMap<String, byte[]> objects = new TreeMap<>();
+    final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
 
     @Override
     public void put(String name, Path content) throws IOException {
@@ -26,10 +27,9 @@ final class MemoryStore implements ObjectStore {
     }
 
     @Override
-    public List<Stored> list(String prefix, String after, int max) {
-        return objects.tailMap(after, false).entrySet().stream()
-                .filter(object -> object.getKey().startsWith(prefix))
-                .limit(max)
+    public List<Stored> list(String prefix) {
+        return objects.tailMap(prefix).entrySet().stream()
+                .takeWhile(object -> object.getKey().startsWith(prefix))
                 .map(object -> new Stored(object.getKey(), object.getValue().length))
                 .toList();
     }

@@ -1,0 +1,97 @@
+package dev.tidemark.server;
+
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.StopMark;
+import dev.tidemark.tier.StoreTrial;
+import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.TierOwner;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps of a start that can't do without the tier: those of a new data directory, and of a cluster's node. Calls block. */
+final class TierStart {
+    private static final Logger LOG = LoggerFactory.getLogger(TierStart.class);
+
+    private TierStart() {}
+
+    /**
+     * Tries the requests that the tier needs of a bucket. A store that only refuses deletions gets a warning.
+     *
+     * @param id tells this server's trial from those of others
+     * @throws IOException naming what is missing, or if the store is away
+     */
+    static StoreUrl tryStore(StoreUrl url, String id, Path data) throws IOException {
+        if (url.directory() == null) {
+            StoreTrial trial = StoreTrial.of(url.open(), id, data);
+            if (!trial.isUsable()) {
+                throw new IOException(trial.warning());
+            }
+            if (!trial.missing().isEmpty()) {
+                LOG.warn("{}", trial.warning());
+            }
+        }
+        return url;
+    }
+
+    /** Gives a new data directory the streams that the tier has, each with its newest events. */
+    static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
+        try {
+            Restore restore = restore(tryStore(url, data.id(), data.path()));
+            LOG.info("the data directory is new: looking for streams in {}", url);
+            OfflineRestore.write(data, directory -> {
+                int streams = restore.run(directory, record -> neededMs(record, defaults));
+                LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
+            });
+            inherit(url, restore, data);
+        } catch (IOException e) {
+            throw new StartException(
+                    "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Goes on as after a stop in order, if the last owner has left a mark for exactly these archives. Our claim ends the mark before any
+     * client comes. If the process ends in between, the next start announces a possible loss.
+     */
+    private static void inherit(StoreUrl url, Restore restore, DataDirectory data) throws IOException {
+        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
+        String newest = owner.newest();
+        StopMark mark = owner.newestMark();
+        if (mark == null) {
+            return;
+        }
+        if (!restore.hasAllOf(mark)) {
+            LOG.warn("the last server stopped in order, but the tier doesn't have what that server left there");
+            return;
+        }
+        owner.succeed(newest);
+        data.reservation().inherit(mark.reservation());
+        LOG.info("the last server stopped in order, and the tier has all its events");
+    }
+
+    static Restore restore(StoreUrl url) {
+        return new Restore(
+                url.open(),
+                stream -> {
+                    if (stream.lost() > 0 || !stream.damage().isEmpty()) {
+                        LOG.error("{}: the tier lacks {} events: {}", stream.stream(), stream.lost(), stream.damage());
+                    }
+                },
+                Clock.system(),
+                state -> LOG.info("{}: {}", url, state));
+    }
+
+    /** Adopted streams get all events, because their past can become a stream of another name. */
+    static long neededMs(StreamRecord record, StreamSettings defaults) {
+        if (record.id().generation().isAdopted()) {
+            return Long.MAX_VALUE;
+        }
+        return Restore.neededMs(defaults.givingWayTo(record.settings()));
+    }
+}

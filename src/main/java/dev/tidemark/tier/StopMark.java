@@ -1,0 +1,64 @@
+package dev.tidemark.tier;
+
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.event.id.StreamId;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server's word that the tier has every event that it acknowledged, and that it takes no more. The mark is the content of a last claim
+ * ({@link TierOwner#leave}). So it ends with the claim of any next owner, also of one that knows no marks.
+ *
+ * <pre>
+ * {"ends":"0b1f…","reservation":"{\"format\":1,\"high_ms\":…}"}
+ * </pre>
+ *
+ * @param ends digest of the ends of all archives. A start believes the mark only if the archives that it has restored end in the same way.
+ * @param reservation the text of the server's reservation of ids
+ */
+public record StopMark(String ends, String reservation) {
+    public static StopMark of(Map<StreamId, ArchiveCount> archives, String reservation) {
+        return new StopMark(digest(archives), reservation);
+    }
+
+    /** True if these are the archives of the server that stopped: none more, none less, and none shorter. */
+    public boolean isOf(Map<StreamId, ArchiveCount> archives) {
+        return ends.equals(digest(archives));
+    }
+
+    private static String digest(Map<StreamId, ArchiveCount> archives) {
+        String lines = archives.entrySet().stream()
+                .map(archive -> StreamObjects.of(archive.getKey()).folder() + " "
+                        + archive.getValue().watermark().entryId() + " "
+                        + archive.getValue().lost())
+                .sorted()
+                .collect(Collectors.joining("\n"));
+        return UUID.nameUUIDFromBytes(lines.getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    String format() {
+        return new JsonObject()
+                        .put("ends", ends)
+                        .put("reservation", reservation)
+                        .encode()
+                + "\n";
+    }
+
+    /** Null if the text is damaged. */
+    static @Nullable StopMark parse(String text) {
+        try {
+            JsonObject json = new JsonObject(text);
+            return json.getValue("ends") instanceof String ends
+                            && json.getValue("reservation") instanceof String reservation
+                    ? new StopMark(ends, reservation)
+                    : null;
+        } catch (DecodeException e) {
+            return null;
+        }
+    }
+}
