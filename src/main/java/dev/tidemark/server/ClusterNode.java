@@ -24,6 +24,7 @@ import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
@@ -167,7 +168,10 @@ final class ClusterNode implements Service {
                         configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                         address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")"))
                 .compose(ours -> inTier(() -> new ClusterIdentity(
-                        tier.open(), ours, configuration.start().takePrefix())))
+                        TierStart.tryStore(tier, UUID.randomUUID().toString(), configuration.get(ConfigurationKey.DATA))
+                                .open(),
+                        ours,
+                        configuration.start().takePrefix())))
                 .compose(admitted -> agreed.get().map(admitted))
                 .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
                 .compose(table::identify);

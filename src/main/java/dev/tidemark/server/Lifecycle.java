@@ -117,7 +117,7 @@ final class Lifecycle implements Service {
     /** A number that changes while the start of a shard makes progress. Any thread. */
     long progress() {
         ShardData filling = shardData;
-        return filling == null ? 0 : 1;
+        return filling == null ? 0 : filling.progress();
     }
 
     /** Does all of a shard's start that others don't see. Neither start nor stop may begin before this has ended. */
@@ -332,9 +332,10 @@ final class Lifecycle implements Service {
                 live.liveLog().isAlone());
         ids.begin();
         steps.undoBy(() -> blocking(() -> {
-            closeArchives();
-            writeDown(ids, file, redis);
-        }));
+                    closeArchives();
+                    writeDown(ids, file, redis);
+                })
+                .compose(written -> leaveMark()));
         return new Assembly.Found(
                 data, live, records, listing, archive, ids, Edges.access(vertx, configuration, clock), tierOwner);
     }
@@ -422,10 +423,10 @@ final class Lifecycle implements Service {
                 found.listing().streams());
     }
 
-    private Future<?> copyRest(Assembly parts) {
-        return parts.tier == null
-                ? Future.succeededFuture()
-                : parts.tier.finish(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT));
+    /** Tells the tier of a stop in order, so that a start from there announces no loss. */
+    private Future<?> leaveMark() {
+        Assembly ran = parts;
+        return ran == null || ran.tier == null ? Future.succeededFuture() : ran.tier.stop.leaveMark();
     }
 
     private void deployed(String verticle) {
@@ -437,8 +438,7 @@ final class Lifecycle implements Service {
         if (!configuration.start().isShard()) {
             steps.undoBy(() -> new LastFold(vertx, clock, parts)
                     .run(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT))
-                    .onSuccess(all -> folded = all && port > 0 ? parts.streams : null)
-                    .eventually(() -> copyRest(parts)));
+                    .onSuccess(all -> folded = all && port > 0 ? parts.streams : null));
         }
         steps.undoBy(() -> parts.edges.undeploy().onComplete(ended -> parts.reads.stop()));
         backend = new Backend(parts.ingest(), parts.reads, parts::foldNow, health);

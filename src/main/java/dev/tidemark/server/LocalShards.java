@@ -195,10 +195,6 @@ final class LocalShards implements ShardHost {
                         .transform(ended -> Future.failedFuture(failure)));
     }
 
-    Future<Void> start(int number, long epoch) {
-        return start(number, epoch, false);
-    }
-
     /** The result of a start, or a failure if the start makes no progress for a long time. */
     private Future<Void> unlessStuck(Shard shard, Future<Void> start) {
         long before = shard.server.progress();

@@ -9,20 +9,19 @@ import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.ShardRecords;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.TierOwner;
-import dev.tidemark.tier.Tombstones;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -104,9 +103,9 @@ final class ShardData {
         Future<TierOwner> owner = claimTier(data, liveLog);
         return Future.join(known, reserved, owner)
                 .compose(ours -> TierParts.onWorker(vertx, () -> {
-                    Map<StreamId, StreamRecord> present = known.result();
-                    copy(data, owner.result(), inTier -> newer(inTier, present));
-                    addMissing(data.archive(), present.values());
+                    ShardRecords records = new ShardRecords(known.result());
+                    copy(data, owner.result(), records::present);
+                    addRest(data.archive(), records);
                     data.reservation().restore(reserved.result());
                     return owner.result();
                 }));
@@ -129,17 +128,6 @@ final class ShardData {
                 }));
     }
 
-    /** The present record of a stream, also noted in {@code known}. Redis hears of each change first, unless it came back older. */
-    private static StreamRecord newer(StreamRecord inTier, Map<StreamId, StreamRecord> known) {
-        StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
-            if (inTier.deleted() || inRedis.deleted()) {
-                return tombstone(inRedis);
-            }
-            return inTier.revision() > inRedis.revision() ? inTier : inRedis;
-        });
-        return present == null ? inTier : present;
-    }
-
     /** The records that Redis has. A tombstone takes the place of a description. */
     private static Map<StreamId, StreamRecord> records(Map<String, String> registered, Collection<String> tombstones)
             throws IOException {
@@ -157,30 +145,10 @@ final class ShardData {
         return records;
     }
 
-    /**
-     * Writes the records that didn't come from the tier. Those that the tier knows as deleted become tombstones, and the start finishes the
-     * removal of all tombstones.
-     */
-    private void addMissing(Path archive, Collection<StreamRecord> known) throws IOException {
-        List<StreamRecord> missing = new ArrayList<>();
-        for (StreamRecord record : known) {
-            if (StreamRecords.read(Archive.folderOf(archive, record.id())) == null) {
-                missing.add(record);
-            }
-        }
-        Set<StreamId> deleted = Tombstones.among(
-                missing.stream()
-                        .filter(record -> !record.deleted())
-                        .map(StreamRecord::id)
-                        .toList(),
-                url().open());
-        StreamRecords records = new StreamRecords(archive);
-        for (StreamRecord record : missing) {
-            records.create(deleted.contains(record.id()) ? tombstone(record) : record);
-        }
-    }
-
-    private static StreamRecord tombstone(StreamRecord record) {
-        return new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
+    /** Writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
+    private void addRest(Path archive, ShardRecords known) throws IOException {
+        Predicate<StreamId> isRestored =
+                stream -> Files.exists(Archive.folderOf(archive, stream).resolve(StreamRecords.FILE));
+        known.rest(isRestored, url().open()).forEach(new StreamRecords(archive)::create);
     }
 }

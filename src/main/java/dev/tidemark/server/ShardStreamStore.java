@@ -75,7 +75,9 @@ final class ShardStreamStore implements StreamStore {
 
     @Override
     public Future<Void> remove(StreamId stream, int stripes) {
-        return local.remove(stream, stripes).onComplete(removed -> tier.purgeLater(stream, stripes));
+        return local.remove(stream, stripes)
+                .onComplete(removed -> tier.purgeLater(stream, stripes))
+                .compose(removed -> tier.bury(stream));
     }
 
     /**

@@ -31,10 +31,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +54,9 @@ public final class TierParts {
     private static final long AWAITED_NS = 10_000_000_000L;
 
     private static final long AWAITED_RETRY_MS = 500;
+
+    /** Longest wait of a shard's deletion for its tombstone in the tier. */
+    private static final long BURY_MS = 3_000;
 
     /** Time for which retention waits for a tier that is away and not required. */
     private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
@@ -82,6 +88,9 @@ public final class TierParts {
 
     /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
+
+    /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
+    private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
     /** Time of the last beat that reached the tier, or of the start. */
     private volatile long reachedNs;
@@ -256,6 +265,21 @@ public final class TierParts {
         deleted.put(stream, stripes);
     }
 
+    /**
+     * Stores the tombstone of a shard's deleted stream in the tier, so that the deletion outlasts a Redis that comes back older. Completes in
+     * any case after some seconds: Redis has the tombstone, and a later beat tries again.
+     */
+    Future<Void> bury(StreamId stream) {
+        unburied.add(stream);
+        // One call serves all clients that were waiting in line.
+        Future<?> buried = uploads.call(() -> {
+            tier.upload.bury(
+                    Stream.generate(unburied::poll).takeWhile(Objects::nonNull).toList());
+            return this;
+        });
+        return buried.timeout(BURY_MS, TimeUnit.MILLISECONDS).<Void>mapEmpty().otherwiseEmpty();
+    }
+
     /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */
     private Future<Void> purge() {
         List<StreamId> some = deleted.keySet().stream().limit(BEAT_PURGES_MAX).toList();
@@ -383,11 +407,5 @@ public final class TierParts {
             }
             return this;
         });
-    }
-
-    /** Ends the uploads. {@link LastFold} has copied the rest. */
-    Future<?> finish(long timeoutMs) {
-        end();
-        return Future.succeededFuture();
     }
 }

@@ -123,7 +123,7 @@ public final class TierOwner {
     }
 
     /**
-     * Ends our claim with a mark. Even a restart of this server has to store a new claim then, which ends the mark.
+     * Ends our claim with a mark. The next start must store a new claim then, even that of an older release on this data directory.
      *
      * @throws IOException if the tier isn't ours any more
      */
@@ -143,15 +143,14 @@ public final class TierOwner {
     }
 
     /**
-     * Returns our epoch. A single server takes the tier over if another one had it. A shard's server has called {@link #succeed} at its
-     * start, and never takes the tier back.
+     * Returns our epoch. A single server stores a new claim at each start, which outbids a mark of its last stop that is still on its way. A
+     * shard's server has called {@link #succeed} at its start, and never takes the tier back.
      */
     long begin(String newest) throws IOException {
-        if (newest.endsWith("_" + server)) {
-            name = newest;
-        } else if (ofShard) {
-            throw lostTo(newest);
-        } else {
+        if (name.isEmpty() || !newest.equals(name)) {
+            if (ofShard) {
+                throw lostTo(newest);
+            }
             succeed(newest);
         }
         return epochOf(name);

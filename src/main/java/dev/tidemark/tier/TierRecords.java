@@ -80,7 +80,7 @@ final class TierRecords {
     /**
      * Begins the removal of a deleted stream. Its record becomes a tombstone and goes last, so a start in between leaves the stream out.
      *
-     * @param forGood true to leave a tombstone that stays; see {@link Tombstones}
+     * @param forGood true to leave a tombstone that stays; see {@link ShardRecords}
      */
     void bury(StreamId stream, boolean forGood) throws IOException {
         if (buried.contains(stream)) {
@@ -89,7 +89,7 @@ final class TierRecords {
         StreamObjects objects = StreamObjects.of(stream);
         String last = has(stream) ? store(stream, new StreamRecord(stream, Map.of(), 0, true).format()) : null;
         if (forGood) {
-            writer.putText(Tombstones.nameOf(stream), "{}\n");
+            writer.putText(ShardRecords.tombstoneOf(stream), "{}\n");
         }
         if (last != null) {
             List<String> others = store.list(objects.folder()).stream()

@@ -416,11 +416,13 @@ public final class TierUpload {
         return gone.stream().filter(streams::containsKey).toList();
     }
 
-    private void bury(Collection<StreamId> deleted) throws IOException {
+    /** Stores the tombstones of deleted streams. Later beats delete their objects. */
+    public void bury(Collection<StreamId> deleted) throws IOException {
         List<StreamId> fresh = deleted.stream()
                 .filter(stream -> !objects.records.isBeingRemoved(stream))
                 .toList();
         if (!fresh.isEmpty()) {
+            objects.load();
             objects.look.now();
             SideBySide.run(
                     fresh,

@@ -214,7 +214,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule ONLY_TIER_KNOWS_THE_SDK_OF_AWS = noClasses()
             .that()
-            .doNotHaveFullyQualifiedName("dev.tidemark.tier.S3Store")
+            .haveNameNotMatching("dev\\.tidemark\\.tier\\.S3Store(\\$.*)?")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("software.amazon..");

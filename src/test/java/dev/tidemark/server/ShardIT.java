@@ -653,6 +653,23 @@ class ShardIT {
     }
 
     @Test
+    void anOlderRedisBringsNoDeletedStreamBack() throws IOException {
+        Host first = owner(1);
+        assertEquals(201, first.archive("copied", "1").status());
+        assertEquals(201, first.api.append("uncopied", List.of("1")).status());
+        Runnable older = copyOfRedis();
+        assertEquals(204, first.api.delete("copied").status());
+        assertEquals(204, first.api.delete("uncopied").status());
+        await(first.shards.stop(0, false));
+        older.run();
+
+        Host second = owner(2);
+        assertEquals(404, second.api.get(Api.stream("copied")).status());
+        assertEquals(404, second.api.get(Api.stream("uncopied")).status());
+        Awaitility.await().until(() -> !redis.ask("KEYS", "*").toString().contains("copied"));
+    }
+
+    @Test
     void anOlderRedisThatForgotAnOwnerIsALossAndBringsNoOldSettingsBack() throws IOException {
         handOverWith("orders", "{\"archive_max_age\":\"2h\"}");
         Runnable older = copyOfRedis();

@@ -19,8 +19,8 @@ import org.awaitility.Awaitility;
  */
 public final class S3Server implements AutoCloseable {
     /** The login, as programs that use the SDK of AWS look for it. */
-    public static final Map<String, String> LOGIN =
-            Map.of("AWS_ACCESS_KEY_ID", "local", "AWS_SECRET_ACCESS_KEY", "secret");
+    public static final Map<String, String> LOGIN = Map.of(
+            "AWS_ACCESS_KEY_ID", "local", "AWS_SECRET_ACCESS_KEY", "secret", "AWS_EC2_METADATA_DISABLED", "true");
 
     private static final Path LIBRARIES = Path.of("target", "s3proxy").toAbsolutePath();
 
@@ -35,10 +35,7 @@ public final class S3Server implements AutoCloseable {
     /** Starts one that keeps its objects until the machine clears its temporary files. */
     public static S3Server start() throws IOException {
         bringLibraries();
-        LOGIN.forEach((name, value) -> {
-            String property = name.equals("AWS_ACCESS_KEY_ID") ? "aws.accessKeyId" : "aws.secretAccessKey";
-            System.setProperty(property, value);
-        });
+        logIn();
         Path dir = Files.createTempDirectory("s3");
         Files.createDirectories(dir.resolve("objects").resolve("events"));
         int port = freePort();
@@ -69,6 +66,13 @@ public final class S3Server implements AutoCloseable {
         return server;
     }
 
+    /** Gives this process the {@link #LOGIN}. */
+    static void logIn() {
+        System.setProperty("aws.accessKeyId", LOGIN.get("AWS_ACCESS_KEY_ID"));
+        System.setProperty("aws.secretAccessKey", LOGIN.get("AWS_SECRET_ACCESS_KEY"));
+        System.setProperty("aws.disableEc2Metadata", "true");
+    }
+
     private static void bringLibraries() throws IOException {
         if (Files.isDirectory(LIBRARIES)) {
             return;
@@ -95,7 +99,7 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    private static int freePort() throws IOException {
+    static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** A store in a bucket, in a real S3 server. */
-class S3StoreIT extends ObjectStoreContract {
+class S3StoreIT extends TierStoreContract {
     private static S3Server server;
     private int prefixes;
 

@@ -1,0 +1,66 @@
+package dev.tidemark.tier;
+
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.event.id.StreamId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Decides between Redis's records of a shard's streams and those of the tier. Redis hears of each change first, but may come back from an
+ * older copy, and then names deleted streams again. So each deleted stream leaves an object for good:
+ * <code>deleted/&lt;stream&gt;/&lt;generation&gt;/tombstone</code>. Nothing lists all of these, so their number slows no start down. One thread.
+ */
+public final class ShardRecords {
+    private static final String DELETED = "deleted/";
+
+    private final Map<StreamId, StreamRecord> known;
+
+    /** @param inRedis the records and tombstones that Redis has */
+    public ShardRecords(Map<StreamId, StreamRecord> inRedis) {
+        known = new HashMap<>(inRedis);
+    }
+
+    static String tombstoneOf(StreamId stream) {
+        return folderOf(stream) + "tombstone";
+    }
+
+    private static String folderOf(StreamId stream) {
+        return DELETED + StreamObjects.of(stream).folder().substring(StreamObjects.ROOT.length());
+    }
+
+    /** The present record of a stream that the tier has. */
+    public StreamRecord present(StreamRecord inTier) {
+        StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
+            if (inTier.deleted() || inRedis.deleted()) {
+                return tombstone(inRedis);
+            }
+            return inTier.revision() > inRedis.revision() ? inTier : inRedis;
+        });
+        return present == null ? inTier : present;
+    }
+
+    /**
+     * The present records of Redis's streams that weren't restored from the tier. Blocks, for one request a stream.
+     *
+     * @param isRestored asked after {@link #present} has seen all records of the tier
+     */
+    public List<StreamRecord> rest(Predicate<StreamId> isRestored, ObjectStore store) throws IOException {
+        List<StreamRecord> rest = new ArrayList<>();
+        SideBySide.run(
+                known.values().stream()
+                        .filter(record -> !isRestored.test(record.id()))
+                        .toList(),
+                record -> record.deleted() || store.list(folderOf(record.id())).isEmpty() ? record : tombstone(record),
+                rest::add);
+        return rest;
+    }
+
+    /** Keeps the settings, because the removal from Redis needs the number of stripes. */
+    private static StreamRecord tombstone(StreamRecord record) {
+        return new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
+    }
+}

@@ -1,0 +1,126 @@
+package dev.tidemark.tier;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.store.StreamArchive;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The requests that the tier makes for many small streams, and what happens when some of them fail. */
+@Tag("failure-17")
+class TierRequestsIT {
+    private final WatchedStore store = new WatchedStore();
+
+    @TempDir
+    Path dir;
+
+    private static List<StreamArchive> streams(TierScene scene, int count) {
+        return IntStream.range(0, count).mapToObj(i -> scene.stream("s" + i)).toList();
+    }
+
+    @Test
+    void anUploadIsOnePutAndARestoreTwoGets() throws IOException {
+        try (TierScene scene = new TierScene(store, dir, 1_000)) {
+            List<StreamArchive> streams = streams(scene, 10);
+            scene.upload();
+            for (int upload = 0; upload < 2; upload++) {
+                scene.foldAll();
+                var unused = store.takeRequests();
+                scene.upload();
+                assertEquals(Map.of("PUT", 10, "LIST", 2), store.takeRequests(), "one look before, and one after");
+                assertTrue(streams.stream().allMatch(scene::isCopied));
+            }
+
+            List<String> progress = new ArrayList<>();
+            store.fails = (kind, name) -> {
+                scene.clock.advanceMs(5_000);
+                return false;
+            };
+            new Restore(store, restored -> {}, scene.clock, progress::add).run(dir.resolve("new"));
+            assertEquals(Map.of("GET", 20, "LIST", 2), store.takeRequests());
+            assertTrue(progress.toString().contains(" of 10 streams are restored"), progress::toString);
+        }
+    }
+
+    @Test
+    void beatsThatFollowEachOtherLookAtTheOwnerOnceEach() {
+        try (TierScene scene = new TierScene(store, dir, 1_000)) {
+            scene.stream("early");
+            scene.foldAll();
+            scene.tier.upload.beat(false);
+            scene.clock.advanceMs(1_000);
+            scene.stream("late");
+            scene.foldAll();
+            scene.tier.upload.beat(false);
+            scene.clock.advanceMs(TierScene.LAG_MS - 999);
+            scene.tier.upload.beat(false);
+
+            var unused = store.takeRequests();
+            scene.clock.advanceMs(1_000);
+            scene.tier.upload.beat(false);
+            assertEquals(Map.of("PUT", 1, "LIST", 1), store.takeRequests());
+        }
+    }
+
+    @Test
+    void streamsThatFailHoldUpNoOthers() {
+        try (TierScene scene = new TierScene(store, dir, 1_000)) {
+            scene.stream("bad");
+            scene.foldAll();
+            store.fails = (kind, name) -> name.startsWith("s/bad/") && name.endsWith(".seg");
+            scene.upload();
+            StreamArchive good = scene.stream("good");
+            scene.foldAll();
+            scene.upload();
+            scene.upload();
+            assertTrue(scene.isCopied(good));
+            assertTrue(scene.tier.figures.warning().matches("no PUT of s/bad/.*; 1 stream is behind.*"));
+        }
+    }
+
+    @Test
+    void aFailedDeletionIsAWarningAndIsTriedAgain() throws IOException {
+        try (TierScene scene = new TierScene(store, dir, 1_000)) {
+            List<StreamArchive> streams = streams(scene, 2);
+            scene.foldAll();
+            scene.upload();
+            store.fails = (kind, name) -> kind.equals("DELETE") && name.startsWith("s/s0/");
+            streams.forEach(scene::delete);
+            scene.upload();
+            scene.upload();
+            assertTrue(scene.tier.figures.isReached());
+            assertTrue(scene.tier.figures.warning().startsWith("needless objects stay in the tier: no DELETE"));
+            assertEquals(List.of(), store.list("s/s1/"));
+
+            store.fails = (kind, name) -> false;
+            scene.upload();
+            assertEquals(List.of(), store.list("s/"));
+            assertEquals("", scene.tier.figures.warning());
+        }
+    }
+
+    @Test
+    void uploadsThatTheLimitHoldsBackAreAWarning() {
+        try (TierScene scene = new TierScene(store, dir, 1)) {
+            List<StreamArchive> streams = streams(scene, 4);
+            scene.foldAll();
+            scene.upload();
+            assertEquals("", scene.tier.figures.warning());
+            scene.upload();
+            assertFalse(streams.stream().allMatch(scene::isCopied));
+            assertEquals(
+                    "the tier lags: 2 streams are behind, by up to 120 s; tier.uploads_per_minute or"
+                            + " cluster.uploads_per_minute holds them back",
+                    scene.tier.figures.warning());
+        }
+    }
+}
