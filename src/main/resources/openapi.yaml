@@ -1230,7 +1230,7 @@ components:
       properties:
         status: {$ref: '#/components/schemas/HealthStatus'}
         checks:
-          description: Details, for those who may see the metrics. If there are adopted streams, `adopted` tells how they are. A node adds `cluster`.
+          description: Details, for those who may see the metrics. If there are adopted streams, `adopted` tells how they are. `access` is there while tokens, keys or certificates can't be read. A node adds `cluster`.
           type: object
           required: [redis, fold, disk, keepers]
           additionalProperties:

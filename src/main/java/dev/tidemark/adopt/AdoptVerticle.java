@@ -76,6 +76,18 @@ public final class AdoptVerticle extends VerticleBase {
         return Objects.requireNonNull(adopter, "the verticle isn't deployed");
     }
 
+    /** Number of keys that match a rule and wait for their streams. Any thread. */
+    public int waiting() {
+        KeyFinder search = finder;
+        return search == null ? 0 : search.waiting();
+    }
+
+    /** True if streams can't be made for some of the waiting keys now. Any thread. */
+    public boolean isRefused() {
+        KeyFinder search = finder;
+        return search != null && search.isRefused();
+    }
+
     /** Number of keys that match a rule but weren't adopted. Any thread. */
     public long skipped() {
         KeyFinder search = finder;

@@ -1,10 +1,12 @@
 package dev.tidemark.adopt;
 
+import dev.tidemark.event.id.EntryCount;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.livelog.SourceEntry;
+import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Promise;
@@ -31,10 +33,20 @@ final class AdoptedStream {
     @Nullable
     Place place;
 
-    /** Ordinal of the newest event; 0 if there is none. */
-    long newestOrdinal;
-    /** True if the last entry that was read is no event, because it is too large. */
-    boolean skipped;
+    Progress progress = Progress.NONE;
+
+    /** Null before the stream was opened. */
+    @Nullable
+    Notes notes;
+
+    final Origin origin;
+
+    /** True until the first look at the key of a stream that has neither an ordinal nor a note. */
+    boolean unseen;
+
+    /** True if an earlier process created the stream. */
+    boolean inherited;
+
     /** Entries that are too large for the archive. Nothing is trimmed from the first one on. */
     final NavigableSet<Position> tooLarge = new TreeSet<>();
     /** True if {@link #tooLarge} has those from before the start, too. Nothing is trimmed before that. */
@@ -76,25 +88,59 @@ final class AdoptedStream {
     private int pageEntries = FIRST_ENTRIES;
     private int entryBytes = 1;
 
-    AdoptedStream(LiveStream stream, Adoption adoption) {
+    AdoptedStream(LiveStream stream, Adoption adoption, Origin origin) {
         this.stream = stream;
         this.adoption = adoption;
+        this.origin = origin;
         this.key = adoption.key();
     }
 
-    void opened(TakeIn.@Nullable Entry newest) {
-        Place opened = Place.behind(newest);
+    /** Takes what the stream has, and returns the place behind that. */
+    Place opened(TakeIn.Opened end, Notes its) {
+        TakeIn.Entry newest = end.newest();
+        KeyNote note = end.note();
+        unseen = newest == null && note == null;
+        inherited = !end.isNew();
+        Place opened = unseen ? origin.start() : Place.behind(newest);
+        if (note != null && newest == null) {
+            opened = Place.behind(null, note.began());
+            figures.trimmedBefore = EntryCount.isKnownThrough(note.began()) ? note.began() : -1;
+        }
         place = opened;
-        newestOrdinal = newest == null ? 0 : newest.ordinal();
+        notes = its;
+        progress = new Progress(
+                        end.reached(),
+                        newest == null ? 0 : newest.ordinal(),
+                        end.once(),
+                        note == null ? null : note.uncountedAfter())
+                .owing(note == null ? Position.ZERO : note.owed());
         // The first trim made the group, and there was one as soon as something was archived.
         grouped = opened.anchor() != null && wantsGroup();
+        return opened;
     }
 
-    void startedAnew(LiveStream next) {
+    /** Notes that the archive has everything up to W. */
+    void archived(Position through) {
+        watermark = Position.max(watermark, through);
+        backlog.archived(through);
+        if (notes != null) {
+            notes.archived(through);
+        }
+    }
+
+    /** Ends the writing of notes, because the stream is deleted or renamed, or the server stops. */
+    void endNotes() {
+        if (notes != null) {
+            notes.end();
+        }
+    }
+
+    void startedAnew(LiveStream next, Notes its) {
+        endNotes();
         stream = next;
+        notes = its;
         place = Place.ANEW;
-        newestOrdinal = 0;
-        skipped = false;
+        progress = Progress.NONE;
         tooLarge.clear();
         showTooLarge();
         knowsTooLarge = true;

@@ -80,7 +80,7 @@ public final class Adopter implements SourceLink.Listener {
             EventLoop loop,
             int eventBytesMax) {
         this.connector = connector;
-        this.reader = new KeyReader(takeIn, history, clock, eventBytesMax);
+        this.reader = new KeyReader(takeIn, history, clock, loop, eventBytesMax);
         this.clock = clock;
         this.loop = loop;
         this.queue = new PollQueue(clock, loop, this::pump);
@@ -108,6 +108,7 @@ public final class Adopter implements SourceLink.Listener {
         Promise<Void> ended = Promise.promise();
         loop.post(() -> {
             stopped = true;
+            byKey.values().forEach(AdoptedStream::endNotes);
             queue.rest();
             SourceLink open = link;
             link = null;
@@ -131,7 +132,8 @@ public final class Adopter implements SourceLink.Listener {
                 trim(known);
                 return;
             }
-            AdoptedStream added = new AdoptedStream(stream, adoption);
+            AdoptedStream added = new AdoptedStream(
+                    stream, adoption, finder == null ? Origin.NAMED : finder.origin(stream, adoption.key()));
             AdoptedStream before = byKey.put(adoption.key(), added);
             if (before != null) {
                 drop(before);
@@ -183,6 +185,7 @@ public final class Adopter implements SourceLink.Listener {
 
     private void drop(AdoptedStream stream) {
         stream.removed = true;
+        stream.endNotes();
         byId.remove(stream.stream.id(), stream);
         queue.remove(stream);
         trims.forget(stream);
@@ -196,9 +199,8 @@ public final class Adopter implements SourceLink.Listener {
                 return;
             }
             boolean paused = known.backlog.isFull();
-            known.watermark = Position.max(known.watermark, watermark);
             known.foldedNs = clock.monotonicNs();
-            known.backlog.archived(watermark);
+            known.archived(watermark);
             if (paused && !known.backlog.isFull()) {
                 queue.add(known);
                 pump();
@@ -285,6 +287,11 @@ public final class Adopter implements SourceLink.Listener {
     /** Number of entries since the start that went away before they were read. A loss of unknown size counts as one. */
     public long lostEvents() {
         return reader.lostEvents.sum();
+    }
+
+    /** Number of keys since the start that a rule found, and that went away before they were read. */
+    public long goneKeys() {
+        return reader.goneKeys.sum() + (finder == null ? 0 : finder.gone());
     }
 
     // ---- the connection ----
@@ -407,7 +414,7 @@ public final class Adopter implements SourceLink.Listener {
         stream.polling = true;
         stream.changed = false;
         StreamId id = stream.stream.id();
-        long before = stream.newestOrdinal;
+        long before = stream.progress.ordinal();
         reader.poll(stream, open).onComplete(ended -> {
             underWay--;
             stream.polling = false;
@@ -415,7 +422,7 @@ public final class Adopter implements SourceLink.Listener {
                 if (byId.remove(id, stream)) {
                     byId.put(stream.stream.id(), stream);
                 }
-                ended(stream, open, ended, stream.newestOrdinal != before);
+                ended(stream, open, ended, stream.progress.ordinal() != before);
             }
             pump();
         });

@@ -1,7 +1,6 @@
 package dev.tidemark.adopt;
 
 import dev.tidemark.adopt.AdoptionStatus.State;
-import dev.tidemark.event.id.EntryCount;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.SourceKey;
 import java.util.List;
@@ -35,12 +34,9 @@ final class AdoptionFigures {
         show();
     }
 
-    /** Counts the events that are missing between two neighbours, and returns their number; 1 if nobody knows it. */
-    long lost(long before, long after) {
-        long missing = EntryCount.between(before, after);
-        long counted = missing < 0 ? 1 : missing;
-        lost += counted;
-        return counted;
+    /** Counts entries that are lost. */
+    void lost(long entries) {
+        lost += entries;
     }
 
     /** Notes the reason why the key can't be trimmed; empty if it can. */

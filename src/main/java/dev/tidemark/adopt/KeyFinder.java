@@ -2,12 +2,15 @@ package dev.tidemark.adopt;
 
 import dev.tidemark.livelog.SourceLink;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
-import java.util.Iterator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
@@ -17,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the keys of a source that match a rule: those that exist by one search after each connection, new ones because Redis tells of every
- * change below their prefixes. Belongs to one event loop.
+ * change below their prefixes. The type of a key is asked at once, also while other keys wait for their streams. So a key that
+ * goes away while it waits gets a stream all the same, which tells of the loss. Belongs to one event loop.
  */
 public final class KeyFinder {
     /** Gets each key that was found. */
@@ -29,6 +33,7 @@ public final class KeyFinder {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyFinder.class);
     private static final int AT_ONCE = 32;
+    private static final int TYPES_AT_ONCE = 1_024;
     private static final int SKIPPED_KEPT = 10_000;
     private static final long RETRY_MS = 2_000;
 
@@ -38,23 +43,39 @@ public final class KeyFinder {
     private final Found found;
     private final EventLoop loop;
 
-    /** Keys to look at, in the order in which they were seen. True if the key is known to be a stream. */
-    private final Map<String, Boolean> waiting = new LinkedHashMap<>();
+    /** Keys whose type isn't known yet, in the order in which they were seen, and the number of questions under way. */
+    private final Map<String, Origin> untyped = new LinkedHashMap<>();
 
-    private final Set<String> underWay = new LinkedHashSet<>();
+    private int typing;
+
+    /** Keys of streams that wait for their turn, and those whose stream is being made. */
+    private final Map<String, Origin> waiting = new LinkedHashMap<>();
+
+    private final Map<String, Origin> underWay = new HashMap<>();
+
     /** Keys that aren't adopted, so that a change doesn't bring each of them up again. The oldest are forgotten. */
     private final Set<String> skipped = new LinkedHashSet<>();
 
     /** Keys that couldn't be adopted for a passing reason. */
-    private final Set<String> later = new LinkedHashSet<>();
+    private final Map<String, Origin> later = new LinkedHashMap<>();
+
+    /** Those of them that were streams. */
+    private final Set<String> refused = new HashSet<>();
+
+    private final LongAdder goneInAll = new LongAdder();
+    private volatile int waitingInAll;
+    private volatile boolean someRefused;
 
     private final LongAdder skippedInAll = new LongAdder();
     private @Nullable SourceLink link;
     private boolean asking;
 
+    /** True once a search over this connection has ended. A key that is seen after that is new. */
+    private boolean searched;
+
     /**
      * @param isAdopted true for keys that a stream takes in already, and for those that never may
-     * @param loop the loop on which all methods but {@link #skipped} are called
+     * @param loop the loop on which all methods but the figures are called
      */
     public KeyFinder(
             String source, List<KeyPattern> patterns, Predicate<String> isAdopted, Found found, EventLoop loop) {
@@ -70,6 +91,27 @@ public final class KeyFinder {
         return skippedInAll.sum();
     }
 
+    /** Number of keys that match and wait for their streams. Any thread. */
+    public int waiting() {
+        return waitingInAll;
+    }
+
+    /** True if streams can't be made for some of these keys now. Any thread. */
+    public boolean isRefused() {
+        return someRefused;
+    }
+
+    /** Number of keys that went away before a stream could be made for them. Any thread. */
+    long gone() {
+        return goneInAll.sum();
+    }
+
+    /** Tells how the key of a stream came to be adopted. For a stream of an earlier process, a rule that matches has to do as proof. */
+    Origin origin(LiveStream stream, String key) {
+        Origin made = underWay.get(key);
+        return made != null ? made : matches(key) && stream.name().value().equals(key) ? Origin.MATCHING : Origin.NAMED;
+    }
+
     /** The prefixes of all rules, without those that begin with another one: Redis refuses these. */
     List<String> prefixes() {
         List<String> all =
@@ -83,6 +125,7 @@ public final class KeyFinder {
     void connected(SourceLink open) {
         link = open;
         skipped.clear();
+        searched = false;
         if (!open.untracked().isEmpty()) {
             LOG.warn("rules find new keys of source {} only after some seconds: {}", source, open.untracked());
         }
@@ -98,6 +141,7 @@ public final class KeyFinder {
             if (open != link) {
                 return;
             }
+            searched |= ended.succeeded();
             if (ended.failed()) {
                 LOG.warn(
                         "keys of source {} can't be searched: {}",
@@ -116,25 +160,42 @@ public final class KeyFinder {
 
     private Future<Void> search(SourceLink open, String pattern, String cursor) {
         return open.scan(pattern, cursor).compose(some -> {
-            some.keys().forEach(key -> seen(key, true));
+            some.keys().forEach(this::exists);
             next();
             return some.cursor().equals("0") ? Future.succeededFuture() : search(open, pattern, some.cursor());
         });
     }
 
-    private void seen(String key, boolean isStream) {
-        if (!isAdopted.test(key)
+    private boolean matches(String key) {
+        return patterns.stream().anyMatch(pattern -> pattern.matches(key));
+    }
+
+    private boolean isWanted(String key) {
+        return !isAdopted.test(key)
                 && !skipped.contains(key)
-                && !underWay.contains(key)
-                && patterns.stream().anyMatch(pattern -> pattern.matches(key))) {
-            waiting.merge(key, isStream, Boolean::logicalOr);
+                && !waiting.containsKey(key)
+                && !underWay.containsKey(key)
+                && !later.containsKey(key)
+                && matches(key);
+    }
+
+    /** Takes a key that a search has found. */
+    private void exists(String key) {
+        if (isWanted(key)) {
+            waiting.put(key, origin());
         }
+    }
+
+    private Origin origin() {
+        return searched ? Origin.CREATED : Origin.FOUND;
     }
 
     /** Looks at a key that changed and that no stream takes in. */
     void changed(String key) {
-        seen(key, false);
-        next();
+        if (isWanted(key)) {
+            untyped.putIfAbsent(key, origin());
+            next();
+        }
     }
 
     /** Waits for the next connection. */
@@ -148,42 +209,62 @@ public final class KeyFinder {
             return;
         }
         asking = true;
+        while (typing < TYPES_AT_ONCE && !untyped.isEmpty()) {
+            String key = untyped.keySet().iterator().next();
+            askType(open, key, Objects.requireNonNull(untyped.remove(key)));
+        }
         while (underWay.size() < AT_ONCE && !waiting.isEmpty()) {
-            Iterator<Map.Entry<String, Boolean>> first = waiting.entrySet().iterator();
-            Map.Entry<String, Boolean> entry = first.next();
-            first.remove();
-            ask(open, entry.getKey(), entry.getValue());
+            String key = waiting.keySet().iterator().next();
+            make(key, Objects.requireNonNull(waiting.remove(key)));
         }
         asking = false;
+        waitingInAll = waiting.size() + underWay.size() + later.size();
+        someRefused = !refused.isEmpty();
     }
 
-    private void ask(SourceLink open, String key, boolean isStream) {
-        underWay.add(key);
-        Future<Boolean> known = isStream ? Future.succeededFuture(true) : open.isStream(key);
-        known.compose(stream -> stream ? found.found(source, key).onSuccess(made -> note(key, made)) : known)
-                .onComplete(ended -> {
-                    if (ended.failed()) {
-                        tryLater(key, String.valueOf(ended.cause().getMessage()));
-                    }
-                    // The new stream is handed to the adopter by a task of this loop, which comes first.
-                    loop.post(() -> {
-                        underWay.remove(key);
-                        next();
-                    });
-                });
+    private void askType(SourceLink open, String key, Origin origin) {
+        typing++;
+        open.isStream(key).onComplete(type -> {
+            typing--;
+            if (type.failed()) {
+                tryLater(key, origin, type.cause());
+            } else if (type.result() && isWanted(key)) {
+                waiting.put(key, origin);
+            } else if (refused.remove(key) && !type.result()) {
+                goneInAll.increment();
+            }
+            next();
+        });
     }
 
-    private void tryLater(String key, String why) {
+    private void make(String key, Origin origin) {
+        underWay.put(key, origin);
+        found.found(source, key).onComplete(made -> {
+            if (made.succeeded()) {
+                refused.remove(key);
+                note(key, made.result());
+            } else {
+                refused.add(key);
+                tryLater(key, origin, made.cause());
+            }
+            // The new stream is handed to the adopter by a task of this loop, which comes first.
+            loop.post(() -> {
+                underWay.remove(key);
+                next();
+            });
+        });
+    }
+
+    private void tryLater(String key, Origin origin, Throwable why) {
         if (later.isEmpty()) {
-            LOG.warn("{}, and maybe other keys, can't be adopted now; they are tried again: {}", key, why);
+            LOG.warn("{}, and maybe other keys, can't be adopted now; they are tried again: {}", key, why.getMessage());
             loop.schedule(RETRY_MS, () -> {
-                List<String> keys = List.copyOf(later);
+                untyped.putAll(later);
                 later.clear();
-                keys.forEach(again -> seen(again, false));
                 next();
             });
         }
-        later.add(key);
+        later.put(key, origin);
     }
 
     private void note(String key, boolean made) {

@@ -8,30 +8,31 @@ import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.livelog.SourceKey;
 import dev.tidemark.livelog.SourceLink;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls a key once: asks Redis, lets {@link PollRules} conclude, and hands over the new entries. A short poll is one range that begins with
- * the anchor. If that doesn't settle it, a full poll follows. One poll of a stream is under way at a time.
+ * Polls a key once: asks Redis, lets {@link PollRules} conclude, and hands over the new entries. A short poll asks for Redis's counter and for
+ * the range that begins with the anchor. If that doesn't settle it, a full poll follows. One poll of a stream is under way at a time.
  */
 final class KeyReader {
     private static final Logger LOG = LoggerFactory.getLogger(KeyReader.class);
 
     private final TakeIn takeIn;
-    /** Polls of a busy key until a full one. That costs Redis twice as much, and counts what others trim and delete. */
+    /** Polls of a busy key until a full one. That one also tells the consumer groups. */
     private static final int SHORT_POLLS_MAX = 15;
 
     private final History history;
     private final Clock clock;
+    private final EventLoop loop;
     private final int eventBytesMax;
     /** Counted on the loop, read on any thread. */
     final LongAdder shortPolls = new LongAdder();
@@ -39,23 +40,24 @@ final class KeyReader {
     final LongAdder fullPolls = new LongAdder();
     final LongAdder lostEvents = new LongAdder();
 
-    KeyReader(TakeIn takeIn, History history, Clock clock, int eventBytesMax) {
+    /** Keys that a rule found, and that were gone at the first look. */
+    final LongAdder goneKeys = new LongAdder();
+
+    KeyReader(TakeIn takeIn, History history, Clock clock, EventLoop loop, int eventBytesMax) {
         this.takeIn = takeIn;
         this.history = history;
         this.clock = clock;
+        this.loop = loop;
         this.eventBytesMax = eventBytesMax;
     }
-
-    /** Entries of a stream that follow each other without a hole. */
-    private record Run(List<TakeIn.Entry> entries, long bytes, boolean lostBefore) {}
 
     /** Polls the key. True if there is more to read. */
     Future<Boolean> poll(AdoptedStream stream, SourceLink link) {
         Place at = stream.place;
         if (at == null) {
-            return takeIn.open(stream.stream).compose(newest -> {
-                stream.opened(newest);
-                return pollAll(stream, link, Place.behind(newest));
+            return takeIn.open(stream.stream).compose(end -> {
+                Notes notes = new Notes(takeIn, loop, stream.stream, end.reached(), end.note());
+                return pollAll(stream, link, stream.opened(end, notes));
             });
         }
         Anchor anchor = at.anchor();
@@ -64,12 +66,12 @@ final class KeyReader {
         }
         shortPolls.increment();
         stream.shortPolls++;
-        return link.entries(stream.key, anchor.id(), stream.pageEntries())
-                .compose(page -> {
-                    Verdict verdict = PollRules.ofEntries(at, page);
-                    return verdict.kind() == Verdict.Kind.ASK_MORE
+        return link.glance(stream.key, anchor.id(), stream.pageEntries())
+                .compose(answer -> {
+                    Verdict verdict = PollRules.ofGlance(at, answer);
+                    return answer == null || verdict.kind() != Verdict.Kind.TAKE
                             ? pollAll(stream, link, at)
-                            : take(stream, verdict, page);
+                            : take(stream, verdict, answer);
                 })
                 .recover(error -> isOfOtherType(error) ? pollAll(stream, link, at) : Future.failedFuture(error));
     }
@@ -90,8 +92,12 @@ final class KeyReader {
                             : history.has(stream.stream, older.id(), older.payload());
                     return isOurs.compose(ours -> {
                         boolean isOther = stream.grouped && answer != null && !answer.hasGroup(stream.group());
+                        Place known = stream.unseen && stream.inherited
+                                ? Origin.unnoted(answer, stream.stream.createdMs())
+                                : at;
                         return findTooLarge(stream, link, answer, anchor)
-                                .compose(found -> conclude(stream, answer, PollRules.ofKey(at, answer, ours, isOther)));
+                                .compose(found ->
+                                        conclude(stream, answer, PollRules.ofKey(known, answer, ours, isOther)));
                     });
                 });
         return polled.recover(error -> isOfOtherType(error)
@@ -135,31 +141,58 @@ final class KeyReader {
     }
 
     private Future<Boolean> conclude(AdoptedStream stream, @Nullable SourceKey answer, Verdict verdict) {
-        if (verdict.kind() == Verdict.Kind.START_ANEW) {
-            return takeIn.startAnew(stream.stream).map(next -> {
-                LOG.info("{} was written anew in Redis: its ids begin again, and so does the stream", stream.key);
-                stream.startedAnew(next);
-                return true;
-            });
-        }
         if (answer == null) {
             return isAway(stream, verdict.place(), State.AWAY, "there is no stream " + stream.key + " in Redis");
         }
-        boolean atStart = stream.place != null && !stream.place.begun();
-        return take(stream, verdict, answer.page()).map(more -> {
-            noteKey(stream, answer, atStart, verdict);
+        if (verdict.kind() == Verdict.Kind.START_ANEW) {
+            return startAnew(stream);
+        }
+        boolean atStart = stream.unseen;
+        LiveStream before = stream.stream;
+        return take(stream, verdict, answer).map(more -> {
+            if (stream.stream.id().equals(before.id())) {
+                noteKey(stream, answer, atStart, verdict);
+            }
             return more;
         });
     }
 
+    /** True if new entries have ids that entries had which are lost. They can't follow in this history. */
+    private boolean reusesLostIds(AdoptedStream stream, Verdict verdict, SourceKey answer) {
+        boolean wentBack = !verdict.entries().isEmpty() && answer.last().isBefore(stream.progress.owed());
+        return wentBack || !announced(stream, verdict).stream().allMatch(this::isTooLarge);
+    }
+
+    /** The entries that lie within a loss of which readers were told, such as one that was too large before a restart. */
+    private static List<SourceEntry> announced(AdoptedStream stream, Verdict verdict) {
+        return verdict.entries().stream()
+                .takeWhile(entry -> !entry.id().isAfter(stream.progress.reached()))
+                .toList();
+    }
+
+    private Future<Boolean> startAnew(AdoptedStream stream) {
+        return handOver(stream, Handover.ofEnd(stream.progress, Objects.requireNonNull(stream.place)))
+                .compose(ended -> takeIn.startAnew(stream.stream))
+                .map(next -> {
+                    LOG.info("{} was written anew in Redis: its ids begin again, and so does the stream", stream.key);
+                    stream.startedAnew(next, new Notes(takeIn, loop, next, Position.ZERO, null));
+                    return true;
+                });
+    }
+
     /** Waits for the next change of a key that holds no entries. */
     private Future<Boolean> isAway(AdoptedStream stream, Place place, State state, String why) {
-        stream.away = true;
-        stream.place = place;
-        stream.figures.behind = 0;
-        stream.figures.is(state, why);
-        takeIn.foldSoon(stream.stream);
-        return Future.succeededFuture(false);
+        // The lowest id stands for the entries of a key that a rule saw, and nobody read.
+        boolean wentUnread = stream.unseen && stream.origin.sawKey(stream.inherited);
+        Progress progress = wentUnread ? stream.progress.owing(Position.ZERO.next()) : stream.progress;
+        return handOver(stream, Handover.ofEnd(progress, place)).map(told -> {
+            goneKeys.add(wentUnread ? 1 : 0);
+            stream.away = true;
+            stream.figures.behind = 0;
+            stream.figures.is(state, why);
+            takeIn.foldSoon(stream.stream);
+            return false;
+        });
     }
 
     private void noteKey(AdoptedStream stream, SourceKey answer, boolean atStart, Verdict verdict) {
@@ -173,7 +206,7 @@ final class KeyReader {
         if (atStart && answer.counts()) {
             figures.trimmedBefore = verdict.place().ordinal();
         }
-        long next = verdict.end().next();
+        long next = Objects.requireNonNull(stream.place).next();
         if (!answer.page().full()) {
             figures.atEnd(next - answer.length(), clock.monotonicNs());
         } else if (answer.counts() && EntryCount.isKnown(next)) {
@@ -186,32 +219,42 @@ final class KeyReader {
 
     // ---- handing over ----
 
-    private Future<Boolean> take(AdoptedStream stream, Verdict verdict, SourceKey.Page page) {
+    private Future<Boolean> take(AdoptedStream stream, Verdict verdict, SourceKey answer) {
+        if (reusesLostIds(stream, verdict, answer)) {
+            return startAnew(stream);
+        }
+        SourceKey.Page page = answer.page();
         stream.away = false;
         stream.read(page.entries());
-        Place end = verdict.end();
-        return take(stream, runs(stream, verdict).iterator()).map(taken -> {
-            if (!verdict.entries().isEmpty()) {
-                int last = verdict.entries().size() - 1;
-                stream.skipped = isTooLarge(verdict.entries().get(last));
-            }
-            stream.place = end;
-            // Until a full poll tells the length itself.
-            stream.figures.length += verdict.entries().size();
-            stream.figures.behind = page.full()
-                    ? Math.max(1, stream.figures.behind - verdict.entries().size())
-                    : 0;
-            if (!page.unfit().isEmpty()) {
-                stream.stopped = true;
-                stream.figures.is(
-                        State.PAUSED,
-                        "entry " + page.unfit() + " of " + stream.key + " can't be stored: allowed are ids whose two"
-                                + " numbers are below 2^63 - 65537, or among the last 65536 below 2^64; nothing behind"
-                                + " it is read");
-            }
-            foldInTime(stream);
-            return page.full() && !stream.stopped;
-        });
+        verdict.entries().stream().filter(this::isTooLarge).forEach(entry -> refuse(stream, entry));
+        List<SourceEntry> announced = announced(stream, verdict);
+        if (!announced.isEmpty()) {
+            stream.place = Place.behind(Anchor.of(announced.get(announced.size() - 1)), stream.progress.ordinal());
+            return Future.succeededFuture(true);
+        }
+        if (stream.progress.ordinal() == 0) {
+            Objects.requireNonNull(stream.notes).begins(verdict.place().ordinal());
+        }
+        return handOver(stream, Handover.of(stream.progress, verdict, answer, this::isTooLarge))
+                .map(taken -> {
+                    // Until a full poll tells the length itself.
+                    stream.figures.length += verdict.entries().size();
+                    stream.figures.behind = page.full()
+                            ? Math.max(
+                                    1, stream.figures.behind - verdict.entries().size())
+                            : 0;
+                    if (!page.unfit().isEmpty()) {
+                        stream.stopped = true;
+                        stream.figures.is(
+                                State.PAUSED,
+                                "entry " + page.unfit() + " of " + stream.key
+                                        + " can't be stored: allowed are ids whose two"
+                                        + " numbers are below 2^63 - 65537, or among the last 65536 below 2^64; nothing behind"
+                                        + " it is read");
+                    }
+                    foldInTime(stream);
+                    return page.full() && !stream.stopped;
+                });
     }
 
     /** Asks for a fold after a quarter of the margin, so that a kill and a restart rarely lose what producers have trimmed. */
@@ -224,36 +267,6 @@ final class KeyReader {
 
     private boolean isTooLarge(SourceEntry entry) {
         return entry.payload().length > eventBytesMax;
-    }
-
-    private List<Run> runs(AdoptedStream stream, Verdict verdict) {
-        List<Run> runs = new ArrayList<>();
-        List<TakeIn.Entry> entries = new ArrayList<>();
-        long bytes = 0;
-        boolean lost = verdict.place().lost() || stream.skipped;
-        for (int i = 0; i < verdict.entries().size(); i++) {
-            SourceEntry entry = verdict.entries().get(i);
-            long ordinal = verdict.ordinal(i);
-            boolean tooLarge = isTooLarge(entry);
-            boolean follows = i == 0 || ordinal == verdict.ordinal(i - 1) + 1;
-            if ((tooLarge || !follows) && !entries.isEmpty()) {
-                runs.add(new Run(entries, bytes, lost));
-                entries = new ArrayList<>();
-                bytes = 0;
-                lost = false;
-            }
-            if (tooLarge) {
-                lost = true;
-                refuse(stream, entry);
-            } else {
-                entries.add(new TakeIn.Entry(entry.id(), ordinal, entry.payload()));
-                bytes += entry.payload().length;
-            }
-        }
-        if (!entries.isEmpty()) {
-            runs.add(new Run(entries, bytes, lost));
-        }
-        return runs;
     }
 
     private void refuse(AdoptedStream stream, SourceEntry entry) {
@@ -269,24 +282,31 @@ final class KeyReader {
         }
     }
 
-    private Future<Void> take(AdoptedStream stream, Iterator<Run> runs) {
-        if (!runs.hasNext()) {
-            return Future.succeededFuture();
-        }
-        Run run = runs.next();
-        LiveStream into = stream.stream;
-        return takeIn.take(into, run.entries, run.lostBefore).compose(unfolded -> {
-            TakeIn.Entry first = run.entries.get(0);
-            TakeIn.Entry last = run.entries.get(run.entries.size() - 1);
-            if (run.lostBefore) {
-                lostEvents.add(stream.figures.lost(stream.newestOrdinal, first.ordinal()));
+    /** Gives the stream what a poll has found. If that fails, the next poll finds the same again. */
+    private Future<Void> handOver(AdoptedStream stream, Handover handover) {
+        List<TakeIn.Entry> entries = handover.entries;
+        Future<Long> taken = entries.isEmpty() && handover.losses.isEmpty()
+                ? Future.succeededFuture(0L)
+                : takeIn.take(stream.stream, entries, handover.losses);
+        return taken.map(unfolded -> {
+            long lost = handover.losses.stream()
+                    .mapToLong(loss -> loss.ordinals().lostEvents())
+                    .sum();
+            lostEvents.add(lost);
+            stream.figures.lost(lost);
+            stream.unseen = false;
+            stream.place = handover.place;
+            stream.progress = handover.progress;
+            if (!entries.isEmpty()) {
+                stream.backlog.taken(
+                        entries.get(entries.size() - 1).id(),
+                        entries.stream()
+                                .mapToLong(entry -> entry.payload().length)
+                                .sum(),
+                        unfolded);
             }
-            stream.newestOrdinal = last.ordinal();
-            stream.skipped = false;
-            // If the next run fails, reading goes on from here.
-            stream.place = Place.behind(Anchor.of(last.id(), last.payload()), last.ordinal());
-            stream.backlog.taken(last.id(), run.bytes, unfolded);
-            return take(stream, runs);
+            Objects.requireNonNull(stream.notes).taken(handover);
+            return null;
         });
     }
 }

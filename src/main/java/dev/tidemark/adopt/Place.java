@@ -27,11 +27,11 @@ record Place(@Nullable Anchor anchor, long ordinal, long next, boolean lost, boo
             return START;
         }
         return newest.id().equals(Position.ZERO)
-                ? new Place(null, newest.ordinal(), EntryCount.plus(newest.ordinal(), 1), false, false, false)
+                ? behind(null, newest.ordinal())
                 : behind(Anchor.of(newest.id(), newest.payload()), newest.ordinal());
     }
 
-    static Place behind(Anchor anchor, long ordinal) {
+    static Place behind(@Nullable Anchor anchor, long ordinal) {
         return new Place(anchor, ordinal, EntryCount.plus(ordinal, 1), false, true, false);
     }
 
@@ -47,10 +47,7 @@ record Place(@Nullable Anchor anchor, long ordinal, long next, boolean lost, boo
 
     /** The same place, after the key was seen to be away. */
     Place whileAway() {
-        if (anchor == null) {
-            // A killed fold may have left ordinals without an event. They must not come again.
-            return begun ? ANEW : new Place(null, ordinal, next, false, true, false);
-        }
-        return new Place(anchor, ordinal, next, lost, true, true);
+        // While nothing was counted, the next key is counted from its beginning.
+        return anchor == null && ordinal == 0 ? ANEW : new Place(anchor, ordinal, next, lost, true, true);
     }
 }

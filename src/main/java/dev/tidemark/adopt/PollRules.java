@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *  no anchor, nothing older                           trimmed past us: Redis's counter tells how many are lost
  * </pre>
  *
- * Pure: the same answer at the same place has the same outcome. So a loss that no entry has followed yet is found again after a kill.
+ * Pure: the same answer at the same place has the same outcome. So a loss that isn't archived yet is found again after a kill.
  *
  * <p>Some losses can't be seen: entries that Redis itself forgets before anybody reads them; a key without our consumer group that is
  * deleted and rewritten between two polls; and a Redis that comes back with less, if somebody deletes a newer entry before the next poll.
@@ -30,12 +30,11 @@ import org.jspecify.annotations.Nullable;
 final class PollRules {
     private PollRules() {}
 
-    /** Concludes from the entries alone, which is enough if the first one is the anchor. */
-    static Verdict ofEntries(Place at, SourceKey.Page page) {
-        List<SourceEntry> entries = page.entries();
+    /** Concludes from a short poll, which is enough if its first entry is the anchor. */
+    static Verdict ofGlance(Place at, @Nullable SourceKey key) {
         Anchor anchor = at.anchor();
-        return anchor != null && !entries.isEmpty() && anchor.is(entries.get(0))
-                ? new Verdict(Verdict.Kind.TAKE, at.found(), entries.subList(1, entries.size()), 0)
+        return key != null && startsWith(key.page().entries(), anchor)
+                ? ofKey(at, key, false, false)
                 : Verdict.only(Verdict.Kind.ASK_MORE, at);
     }
 
@@ -62,7 +61,7 @@ final class PollRules {
         List<SourceEntry> entries = key.page().entries();
         Anchor anchor = at.anchor();
         if (anchor == null) {
-            return trimmed(at, key, isOther);
+            return trimmed(at, key, isOther || at.away());
         }
         if (startsWith(entries, anchor)) {
             return anchor.is(entries.get(0))
@@ -117,6 +116,7 @@ final class PollRules {
 
     /** Everything up to the anchor is gone. All entries that are there are new. */
     private static Verdict trimmed(Place at, SourceKey key, boolean isOther) {
+        List<SourceEntry> entries = key.page().entries();
         long before = key.added() - key.length();
         long next;
         boolean lost = at.begun();
@@ -129,11 +129,20 @@ final class PollRules {
             next = first > at.ordinal() ? first : EntryCount.known(at.ordinal(), before + 1);
         } else {
             long missing = EntryCount.isKnown(at.ordinal()) ? EntryCount.since(at.ordinal(), before) : -1;
-            boolean counted = missing >= 0 && !isOther && (at.anchor() != null || at.ordinal() == 0 || missing == 0);
+            boolean counted = missing >= 0 && !isOther;
+            if (counted
+                    && missing > 0
+                    && !entries.isEmpty()
+                    && key.hasDeletedAbove(entries.get(0).id())) {
+                // Not all of them were before the first entry.
+                return take(
+                        at.with(EntryCount.plus(at.ordinal(), 1), false),
+                        entries,
+                        key.page().full() ? 0 : missing);
+            }
             next = counted ? EntryCount.plus(at.ordinal(), missing + 1) : EntryCount.known(at.ordinal(), before + 1);
-            lost = !counted || missing > 0;
+            lost = counted ? missing > 0 : at.anchor() != null || before > 0;
         }
-        List<SourceEntry> entries = key.page().entries();
         Place from = at.with(next, lost);
         // Nothing was read yet, so whatever has gone before that isn't a loss.
         boolean first = at.anchor() == null && !lost;

@@ -10,7 +10,7 @@ import java.util.List;
  * @param kind tells what to do
  * @param place the place from which it goes on: the first of the entries gets its next ordinal
  * @param entries new entries to take
- * @param gone number of entries that went away unseen behind the last one that was read
+ * @param gone number of entries that went away unseen among them, behind them, or among earlier pages that were too full to count
  */
 record Verdict(Kind kind, Place place, List<SourceEntry> entries, long gone) {
     enum Kind {

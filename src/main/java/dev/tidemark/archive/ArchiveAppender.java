@@ -37,6 +37,11 @@ public interface ArchiveAppender extends ArchiveReader {
         return 0;
     }
 
+    /** The newest event that was proven, also if files were taken away since. Opens the archive. */
+    default Position provenThrough() {
+        return end().watermark();
+    }
+
     /**
      * Writes a slice of events: one excerpt each, in order, all above what was appended before. Nothing is forced yet.
      *

@@ -1,7 +1,7 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.event.id.Problem;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -26,7 +26,7 @@ final class AdoptedStreamText {
     AdoptedStreamText(JsonFields stream) {
         this.stream = stream;
         this.adopted = part(stream, "adopted");
-        this.name = Problem.visible(stream.text("stream", ""));
+        this.name = Terminal.inLine(stream.text("stream", ""));
         this.state = adopted.text("state", "").replace('_', ' ');
         this.archived = part(stream, "seam").number("archived_events", 0);
     }
@@ -61,7 +61,7 @@ final class AdoptedStreamText {
     }
 
     String trouble() {
-        return adopted.text("trouble", "");
+        return Terminal.inLine(adopted.text("trouble", ""));
     }
 
     String progress() {
@@ -75,7 +75,7 @@ final class AdoptedStreamText {
     String adopted() {
         String key = adopted.text("key", "");
         StringBuilder text = new StringBuilder(name + ": adopted from " + adopted.text("url", ""));
-        text.append(key.equals(stream.text("stream")) ? "\n" : ", key " + Problem.visible(key) + "\n");
+        text.append(key.equals(stream.text("stream")) ? "\n" : ", key " + Terminal.inLine(key) + "\n");
         if (isAway()) {
             text.append("  " + trouble() + "; what comes will be archived\n");
         } else {
@@ -142,7 +142,7 @@ final class AdoptedStreamText {
         for (JsonFields group : groups) {
             String called = group.text("name", "");
             text.append(
-                    "  group " + Problem.visible(called) + " ".repeat(width - called.length()) + "   " + left(group));
+                    "  group " + Terminal.inLine(called) + " ".repeat(width - called.length()) + "   " + left(group));
             text.append(called.equals(adopted.text("blocking_group")) ? "     holds the trim\n" : "\n");
         }
         return text.toString();

@@ -15,9 +15,11 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.StreamStore;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Stores streams in {@code stream.json} beside their archives, with a copy in Redis. Everything that touches the disk runs on the stream's
  * lane of the fold, which owns the archive.
  */
-public final class ArchiveStreamStore implements StreamStore {
+public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveStreamStore.class);
     private static final long REMOVE_RETRY_MS = 1_000;
 
@@ -182,6 +184,29 @@ public final class ArchiveStreamStore implements StreamStore {
                     records.update(record);
                     known.put(stream, record);
                     return record;
+                })
+                .mapEmpty();
+    }
+
+    @Override
+    public Future<@Nullable KeyNote> note(LiveStream stream) {
+        StreamId id = stream.id();
+        return fold.of(id)
+                .exclusively(
+                        id,
+                        () -> Optional.ofNullable(KeyNoteFile.read(archive(id).path())))
+                .<@Nullable KeyNote>map(note -> note.orElse(null));
+    }
+
+    @Override
+    public Future<Void> note(LiveStream stream, KeyNote note) {
+        StreamId id = stream.id();
+        return fold.of(id)
+                .exclusively(id, () -> {
+                    StreamArchive own = archive(id);
+                    own.proveFolder();
+                    KeyNoteFile.write(own.path(), note);
+                    return note;
                 })
                 .mapEmpty();
     }

@@ -79,7 +79,13 @@ final class ArchivedStripes {
         long windowMs = stream.settings().acceptanceWindowMs();
         if (stream.settings().arrivesInOrder()) {
             return new Archived(
-                    watermark, last, end.lastOrdinal(stripe), List.of(), watermark, untold(archive, stripe));
+                    watermark,
+                    last,
+                    end.lastOrdinal(stripe),
+                    List.of(),
+                    watermark,
+                    untold(archive, stripe),
+                    archive.provenThrough());
         }
         Position start = scanStart(stream, archive);
         ArchivedOrdinals newest = archive.ordinalsAbove(start).getOrDefault(stripe, ArchivedOrdinals.NONE);
@@ -92,7 +98,13 @@ final class ArchivedStripes {
                 ? unseen
                 : windowMs == 0 ? entry : new Position(Math.max(0, entry.ms() - windowMs - 1), 0);
         return new Archived(
-                watermark, last, end.lastOrdinal(stripe), open, Position.min(after, watermark), newest.untold());
+                watermark,
+                last,
+                end.lastOrdinal(stripe),
+                open,
+                Position.min(after, watermark),
+                newest.untold(),
+                archive.provenThrough());
     }
 
     /** An archived loss that readers don't know of yet, because the process was killed before it had archived a later event. */

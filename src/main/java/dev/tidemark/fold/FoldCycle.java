@@ -11,6 +11,7 @@ import dev.tidemark.keeper.SealedChunks;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StartLoss;
@@ -95,6 +96,7 @@ class FoldCycle {
                     return know(fold);
                 })
                 .compose(known -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
+                .map(folded -> foldLossesAtEnd(fold))
                 .compose(folded -> trim(fold).transform(trimmed -> {
                     fold.trimTrouble = trimmed.succeeded()
                             ? ""
@@ -183,6 +185,30 @@ class FoldCycle {
                     fold.accounted.get(s).through()));
         }
         return Future.all(told).map(all -> true);
+    }
+
+    /** Archives the losses of an adopted stream that no event follows, once all its events are archived. False if there are none. */
+    private boolean foldLossesAtEnd(StreamFold fold) {
+        // The keeper publishes losses before the events around them, so the snapshot decides which ones count.
+        StreamSnapshot memory = fold.stream.snapshot();
+        Position end = fold.archive.readableThrough();
+        List<KnownLoss> losses = fold.stream.losses();
+        if (losses.isEmpty() || memory.tail().isAfter(end) || fold.isRefolding()) {
+            return false;
+        }
+        OrdinalSet accounted = fold.accounted.get(0).copy();
+        List<SliceCheck.Missing> records = losses.stream()
+                .filter(loss -> loss.ordinals().last() <= memory.lastOrdinal())
+                .flatMap(loss -> SliceCheck.account(loss, accounted).stream())
+                .toList();
+        if (records.isEmpty()) {
+            return false;
+        }
+        records.forEach(hole -> append(fold, hole));
+        fold.archive.force();
+        fold.archive.publish(end);
+        fold.accountedFor(List.of(accounted));
+        return true;
     }
 
     // ---- step 1 ----
@@ -275,10 +301,7 @@ class FoldCycle {
         for (SliceCheck.Missing hole : check.missing()) {
             append(fold, rest, hole.at());
             rest = Slice.after(rest, hole.at());
-            if (hole.lost()) {
-                tell(fold.stream, hole);
-            }
-            fold.archive.appendMissing(hole.stripe(), hole.ordinals(), hole.lost(), hole.after(), hole.through());
+            append(fold, hole);
         }
         append(fold, rest, check.last());
         fold.producers.appended(slices, clock.wallMs());
@@ -291,6 +314,13 @@ class FoldCycle {
         }
         copySeam(fold);
         return true;
+    }
+
+    private static void append(StreamFold fold, SliceCheck.Missing hole) {
+        if (hole.lost()) {
+            tell(fold.stream, hole);
+        }
+        fold.archive.appendMissing(hole.stripe(), hole.ordinals(), hole.lost(), hole.after(), hole.through());
     }
 
     private static void append(StreamFold fold, List<Slice> slices, Position through) {

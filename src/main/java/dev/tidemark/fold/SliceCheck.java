@@ -6,6 +6,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.StartLoss;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -130,6 +131,11 @@ final class SliceCheck {
             // All events that the start found are in this slice or an earlier one.
             arrived[stripe] = Math.max(arrived[stripe], start.lastOrdinal());
         }
+        for (KnownLoss loss : fold.stream.losses()) {
+            if (loss.ordinals().last() < arrived[stripe]) {
+                missing.addAll(account(loss, accounted.get(stripe)));
+            }
+        }
         // Ordinals of refused appends are archived with the events that carry them, because a later start couldn't
         // find them.
         for (OrdinalRange range : carried.get(stripe).ranges()) {
@@ -139,6 +145,32 @@ final class SliceCheck {
             account(stripe, refused.get(stripe).missing(hole), true);
             account(stripe, accounted.get(stripe).missing(hole), false);
         }
+    }
+
+    /** The records for a loss of an adopted stream and the void ordinals before it, as far as {@code accounted} lacks them. Adds them there. */
+    static List<Missing> account(KnownLoss loss, OrdinalSet accounted) {
+        Missing lost =
+                missing(0, loss.ordinals(), true, loss.gap().from(), loss.gap().to());
+        List<Missing> records = new ArrayList<>();
+        for (OrdinalRange range : accounted.missing(
+                new OrdinalRange(loss.ordinalBefore() + 1, loss.ordinals().last()))) {
+            long firstLost = Math.max(range.first(), loss.ordinals().first());
+            if (range.first() < firstLost) {
+                records.add(new Missing(
+                        0,
+                        new OrdinalRange(range.first(), Math.min(range.last(), firstLost - 1)),
+                        false,
+                        lost.after,
+                        lost.at,
+                        lost.through));
+            }
+            if (firstLost <= range.last()) {
+                records.add(new Missing(
+                        0, new OrdinalRange(firstLost, range.last()), true, lost.after, lost.at, lost.through));
+            }
+            accounted.add(range);
+        }
+        return records;
     }
 
     private void account(int stripe, List<OrdinalRange> ranges, boolean lost) {

@@ -163,6 +163,12 @@ final class StreamFold {
         lastArchived = new ArrayList<>(Collections.nCopies(stream.stripes(), startWatermark));
     }
 
+    /** Takes the ordinals that the archive accounts for after a write, by stripe. */
+    void accountedFor(List<OrdinalSet> ordinals) {
+        accounted = ordinals;
+        archivedOrdinal = countArchived();
+    }
+
     private long countArchived() {
         return accounted.stream().mapToLong(OrdinalSet::count).sum();
     }
@@ -172,8 +178,7 @@ final class StreamFold {
         if (isRefolding()) {
             check.missing().stream().filter(SliceCheck.Missing::lost).forEach(lost -> lacking.add(lost.stripe()));
         }
-        accounted = check.accounted();
-        archivedOrdinal = countArchived();
+        accountedFor(check.accounted());
         archivedThrough = check.last();
         firstLive = firstLive.equals(Position.ZERO) ? slices.get(0).first() : firstLive;
         long left = Slice.count(slices);

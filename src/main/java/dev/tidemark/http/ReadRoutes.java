@@ -179,6 +179,8 @@ final class ReadRoutes {
         // Only the ids of adopted streams can be read so.
         boolean isAdopted = Position.parseOrNull(id) != null;
         byte[] body = field == null ? event.payload() : field(event, isAdopted, field);
+        String type = field == null ? event.type() : "application/octet-stream";
+        EventImages.guard(exchange, type);
         var headers = exchange.response.headers();
         headers.set("event-id", isAdopted ? event.id().entryId() : id);
         if (event.id().hasTime()) {
@@ -189,8 +191,6 @@ final class ReadRoutes {
         }
         // A stored payload must never act as a page of ours, so browsers run nothing in it.
         headers.set("content-security-policy", "default-src 'none'; sandbox");
-        headers.set("cross-origin-resource-policy", "same-origin");
-        String type = field == null ? event.type() : "application/octet-stream";
         exchange.answer(200, type, BufferInternal.buffer(Unpooled.wrappedBuffer(body)));
     }
 

@@ -1,32 +1,47 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.keeper.stripe.AdoptedStripe;
+import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Takes entries of other programs to the keepers that own their streams. */
 public final class AdoptedStreams implements TakeIn {
     private final KeeperGroup keepers;
     private final StreamDirectory streams;
+    private final StreamStore store;
+    private final KeyNote.Store notes;
 
-    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams) {
+    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, StreamStore store, KeyNote.Store notes) {
         this.keepers = keepers;
         this.streams = streams;
+        this.store = store;
+        this.notes = notes;
     }
 
     @Override
-    public Future<@Nullable Entry> open(LiveStream stream) {
-        return keepers.newest(stream);
+    public Future<Opened> open(LiveStream stream) {
+        return keepers.onAdopted(stream, AdoptedStripe::end)
+                .compose(end -> end.isNew()
+                        ? Future.succeededFuture(end)
+                        : notes.note(stream).map(end::with));
     }
 
     @Override
-    public Future<Long> take(LiveStream stream, List<Entry> entries, boolean lost) {
-        // A stream that was just started anew isn't open yet.
-        return stream.snapshot(0).isOpen()
-                ? keepers.take(stream, entries, lost)
-                : stream.open().compose(open -> keepers.take(stream, entries, lost));
+    public Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses) {
+        return keepers.onAdopted(stream, stripe -> stripe.take(entries, losses));
+    }
+
+    @Override
+    public Future<Void> foldAll(LiveStream stream) {
+        return store.fold(stream).mapEmpty();
+    }
+
+    @Override
+    public Future<Void> note(LiveStream stream, KeyNote note) {
+        return notes.note(stream, note);
     }
 
     @Override

@@ -28,6 +28,7 @@ public interface ArchivedState {
      * @param open ordinals up to {@code lastOrdinal} that the archive doesn't account for; always empty if order is final on arrival
      * @param openAfter position below all events with an open ordinal, or with one above {@code lastOrdinal}
      * @param untold a loss that is archived above W and that readers don't know of yet; null if there is none
+     * @param once the newest event that the archive is known to have had; above W if files were lost before the start
      */
     record Archived(
             Position watermark,
@@ -35,7 +36,8 @@ public interface ArchivedState {
             long endOrdinal,
             List<OrdinalRange> open,
             Position openAfter,
-            @Nullable Gap untold) {
+            @Nullable Gap untold,
+            Position once) {
         public Archived {
             open = List.copyOf(open);
         }

@@ -118,20 +118,11 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         return promise.future();
     }
 
-    /** The newest event of an adopted stream; null if there is none. */
-    Future<TakeIn.@Nullable Entry> newest(LiveStream stream) {
+    /** Opens an adopted stream, which may be new because its key was written anew, and calls its owner. */
+    <T> Future<T> onAdopted(LiveStream stream, Function<AdoptedStripe, T> task) {
         return stream.open()
-                .compose(opened -> call(
-                        owner(stream, 0),
-                        keeper -> Future.succeededFuture(adopted(keeper, stream).newest())));
-    }
-
-    /** See {@link TakeIn#take}. Opens the stream, which may be new because its key was written anew. */
-    Future<Long> take(LiveStream stream, List<TakeIn.Entry> entries, boolean lost) {
-        return stream.open()
-                .compose(opened -> call(
-                        owner(stream, 0),
-                        keeper -> Future.succeededFuture(adopted(keeper, stream).take(entries, lost))));
+                .compose(opened ->
+                        call(owner(stream, 0), keeper -> Future.succeededFuture(task.apply(adopted(keeper, stream)))));
     }
 
     /** See {@link TakeIn#foldSoon}. */

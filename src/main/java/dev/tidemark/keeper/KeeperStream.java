@@ -1,6 +1,5 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -8,6 +7,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StripeSnapshot;
@@ -34,7 +34,7 @@ public final class KeeperStream implements LiveStream {
         public volatile long passedOver;
         volatile @Nullable StartLoss lossAtStart;
         /** The losses that an adopted stream has in memory, rising. */
-        public volatile List<Gap> lostInMemory = List.of();
+        public volatile List<KnownLoss> losses = List.of();
         /** True while appends are taken and the live log can be read. */
         public volatile boolean isReachable;
         /** The event loop of the keeper; null if the stripe was never used. */
@@ -232,13 +232,8 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
-    public List<Gap> lostInMemory(Position after, Position through) {
-        List<Gap> lost = stripes.get(0).lostInMemory;
-        return lost.isEmpty()
-                ? lost
-                : lost.stream()
-                        .flatMap(gap -> gap.within(after, through).stream())
-                        .toList();
+    public List<KnownLoss> losses() {
+        return stripes.get(0).losses;
     }
 
     @Override

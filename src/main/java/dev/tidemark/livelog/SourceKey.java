@@ -25,6 +25,21 @@ public record SourceKey(
         List<Group> groups) {
     public static final long UNKNOWN = -1;
 
+    public SourceKey {
+        // A page that ends with the newest entry has all.
+        List<SourceEntry> entries = page.entries();
+        if (page.full()
+                && !entries.isEmpty()
+                && entries.get(entries.size() - 1).id().equals(last)) {
+            page = new Page(entries, false, "");
+        }
+    }
+
+    /** True if an entry above a position was deleted singly, as far as Redis tells. */
+    public boolean hasDeletedAbove(Position position) {
+        return deleted != null && deleted.isAfter(position);
+    }
+
     /** True if Redis counts the entries that were ever added. */
     public boolean counts() {
         return added != UNKNOWN;

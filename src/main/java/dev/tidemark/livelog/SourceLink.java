@@ -55,6 +55,9 @@ public interface SourceLink {
      */
     Future<@Nullable SourceKey> look(String key, @Nullable Position anchor, int count);
 
+    /** Like {@link #look}, but cheaper: without the older entry and the consumer groups. */
+    Future<@Nullable SourceKey> glance(String key, Position anchor, int count);
+
     /** Reads what each consumer group of a key has left to do. Fails if there is no stream with this key. */
     Future<SourceGroups> groups(String key);
 

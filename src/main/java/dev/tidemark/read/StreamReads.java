@@ -120,7 +120,12 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        return with(name, source -> RangeRead.start(counted(source), pace, request));
+        return with(name, source -> {
+            if (source.generation().isAdopted() && ports.behind().applyAsLong(source.stream()) > 0) {
+                source.catchesUp();
+            }
+            return RangeRead.start(counted(source), pace, request);
+        });
     }
 
     @Override

@@ -46,6 +46,9 @@ public final class AdoptedSources implements Sources {
     private static final String DEFAULT = "default";
     private static final String LEFT_KEYS = "left-keys";
 
+    /** Number of waiting keys from which health tells of them. A few always wait for a moment. */
+    private static final int WAITING_KEYS_MANY = 100;
+
     private final Vertx vertx;
     private final Configuration configuration;
     private final Clock clock;
@@ -105,7 +108,7 @@ public final class AdoptedSources implements Sources {
     }
 
     private Future<Void> deploy(Assembly parts, LeftKeys left, Consumer<String> deployed) {
-        AdoptedStreams takeIn = new AdoptedStreams(parts.keepers, parts.streams);
+        AdoptedStreams takeIn = new AdoptedStreams(parts.keepers, parts.streams, parts.store, parts.store);
         List<Future<String>> starting = new ArrayList<>();
         addresses.forEach((name, address) -> {
             AdoptVerticle verticle = new AdoptVerticle(
@@ -191,6 +194,14 @@ public final class AdoptedSources implements Sources {
         verticles.forEach((name, verticle) -> {
             if (!verticle.adopter().isIdle()) {
                 verticle.adopter().warnings().forEach(warning -> warnings.add("source " + name + ": " + warning));
+            }
+            int waiting = verticle.waiting();
+            if (waiting > 0 && (waiting >= WAITING_KEYS_MANY || verticle.isRefused())) {
+                warnings.add("source " + name + ": keys that match a rule and wait for adoption: " + waiting);
+            }
+            long gone = verticle.adopter().goneKeys();
+            if (gone > 0) {
+                warnings.add("source " + name + ": keys that went away unread while they waited for adoption: " + gone);
             }
             String last = skipped.get(name);
             if (last != null) {

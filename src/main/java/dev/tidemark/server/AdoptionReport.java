@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EntryCount;
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Units;
@@ -12,6 +13,7 @@ import dev.tidemark.livelog.SourceGroups;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Reads;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -72,8 +74,10 @@ final class AdoptionReport {
             shown.put("trimmed_before", trimmedBefore);
         }
         // One of unknown number counts as one.
-        long inMemory = stream.lostInMemory(archived.watermark(), Position.MAX).stream()
-                .mapToLong(gap -> Math.max(1, gap.events()))
+        long inMemory = stream.losses().stream()
+                .map(KnownLoss::ordinals)
+                .filter(ordinals -> ordinals.last() > count.lastOrdinal())
+                .mapToLong(OrdinalRange::lostEvents)
                 .sum();
         shown.put("lost", count.lost() + inMemory);
     }

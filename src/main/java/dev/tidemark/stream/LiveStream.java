@@ -80,12 +80,19 @@ public interface LiveStream {
         return null;
     }
 
-    /**
-     * The losses between two positions that an adopted stream has in memory: entries that were trimmed before Tidemark could read them. A
-     * reader that goes on from memory is told of them here; later the archive tells.
-     */
-    default List<Gap> lostInMemory(Position after, Position through) {
+    /** The losses that an adopted stream has in memory, in the order of their ordinals. */
+    default List<KnownLoss> losses() {
         return List.of();
+    }
+
+    /** The gaps for a reader that goes on from memory, between two positions of an adopted stream. Later the archive tells them. */
+    default List<Gap> lostInMemory(Position after, Position through) {
+        List<KnownLoss> losses = losses();
+        return losses.isEmpty()
+                ? List.of()
+                : losses.stream()
+                        .flatMap(loss -> loss.passed(after, through).stream())
+                        .toList();
     }
 
     /** The answer to an append to an adopted stream. */

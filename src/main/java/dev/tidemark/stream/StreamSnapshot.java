@@ -22,6 +22,7 @@ public final class StreamSnapshot {
     private final Position frontier;
     private final Position tail;
     private final Position floor;
+    private final Position end;
     private final boolean open;
 
     /** @param stripes snapshots of all stripes, in their order; the list isn't copied and must not change */
@@ -30,17 +31,20 @@ public final class StreamSnapshot {
         Position least = Position.MAX;
         Position newest = Position.ZERO;
         Position highest = Position.ZERO;
+        Position lost = Position.ZERO;
         boolean all = true;
         for (int i = 0; i < stripes.size(); i++) {
             StripeSnapshot stripe = stripes.get(i);
             least = Position.min(least, stripe.frontier());
             newest = Position.max(newest, stripe.tail());
             highest = Position.max(highest, stripe.floor());
+            lost = Position.max(lost, stripe.lostThrough());
             all &= stripe.isOpen();
         }
         frontier = least;
         tail = newest;
         floor = highest;
+        end = Position.min(Position.max(newest, lost), least);
         open = all;
     }
 
@@ -76,9 +80,9 @@ public final class StreamSnapshot {
         return frontier;
     }
 
-    /** The end of the lists here: the newest event whose place is final, or a position above that. */
+    /** The end of the lists here: the newest event whose place is final, or a position above that, such as the end of a loss. */
     public Position end() {
-        return Position.min(tail, frontier);
+        return end;
     }
 
     /** Like {@link #end}, for sealed events only. */

@@ -1,5 +1,6 @@
 package dev.tidemark.stream;
 
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
 import java.util.List;
@@ -14,20 +15,23 @@ import org.jspecify.annotations.Nullable;
  * lost or void. If nobody knows how many entries are lost, the next event gets an ordinal in the next block of 2^32.
  */
 public interface TakeIn {
-    /**
-     * Opens the stream. Returns its newest event, which the next poll looks for, with the last ordinal that is accounted for. If there are
-     * only ordinals, the id is {@link Position#ZERO}; null if there is nothing yet.
-     */
-    Future<@Nullable Entry> open(LiveStream stream);
+    /** Opens the stream, and tells what it has. */
+    Future<Opened> open(LiveStream stream);
 
     /**
-     * Adds entries behind the newest event. Readers see them when this completes.
+     * Adds entries and losses behind the end of the stream. Readers see all of them at once, when this completes. Ordinals that neither an
+     * entry nor a loss has are void: there never was an entry, or it was trimmed before the stream was adopted.
      *
-     * @param lost true if ordinals between the newest event and these ones stand for lost entries, which readers are told; false if they are
-     *     void: there never was an entry, or it was trimmed before the stream was adopted
+     * @param losses in the order of their ordinals
      * @return payload bytes in memory that aren't archived yet
      */
-    Future<Long> take(LiveStream stream, List<Entry> entries, boolean lost);
+    Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses);
+
+    /** Archives all that the stream has taken in, also a loss that no entry follows. */
+    Future<Void> foldAll(LiveStream stream);
+
+    /** See {@link KeyNote.Store}. */
+    Future<Void> note(LiveStream stream, KeyNote note);
 
     /** Has the stream folded at once, because producers may soon trim what only memory has. */
     void foldSoon(LiveStream stream);
@@ -49,4 +53,33 @@ public interface TakeIn {
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares entries
     record Entry(Position id, long ordinal, byte[] payload) {}
+
+    /**
+     * Entries that went away before they were read.
+     *
+     * @param after position below them; may lie before entries that were taken in
+     * @param through position at or above them; no later entry lies at or below it
+     */
+    record Loss(OrdinalRange ordinals, Position after, Position through) {}
+
+    /**
+     * The end of a stream that was opened.
+     *
+     * @param newest its newest event, which the next poll looks for, with the last ordinal that is accounted for. If there are only
+     *     ordinals, the id is {@link Position#ZERO}; null if there is nothing yet
+     * @param reached the newest event, or the end of a loss behind it
+     * @param once the newest event that the archive once had; above {@code reached} if files were lost
+     * @param isNew true if this process created the stream
+     * @param note the note of an earlier process; null if there is none
+     */
+    record Opened(
+            @Nullable Entry newest,
+            Position reached,
+            Position once,
+            boolean isNew,
+            @Nullable KeyNote note) {
+        public Opened with(@Nullable KeyNote found) {
+            return new Opened(newest, reached, once, isNew, found);
+        }
+    }
 }

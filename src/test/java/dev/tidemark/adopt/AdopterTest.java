@@ -15,8 +15,10 @@ import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -188,6 +190,33 @@ class AdopterTest {
         add("orders", 1, 1);
         pass(10);
         assertEquals(asked + 1, takeIn.foldsAsked);
+    }
+
+    @Test
+    void keysThatExpireWhileTheyWaitForARuleAreCountedAndTold() {
+        Adopter ruled = new Adopter(source, takeIn, takeIn, SafeMark.NOT_NEEDED, clock, loop, EVENT_BYTES_MAX);
+        Promise<Void> disk = Promise.promise();
+        KeyFinder.Found slowly = (name, key) -> disk.future().map(ready -> {
+            ruled.adopt(takeIn.create(key, NO_WINDOW), new Adoption(name, key));
+            return true;
+        });
+        KeyFinder finder = new KeyFinder("shop", List.of(new KeyPattern("job*")), ruled::has, slowly, loop);
+        ruled.findKeys(finder);
+        ruled.start();
+        for (int i = 0; i < 200; i++) {
+            add("job" + i, 3, 1);
+        }
+        loop.drain();
+        assertEquals(200, finder.waiting());
+
+        source.keys.keySet().removeIf(key -> !key.equals("job199"));
+        source.keys.get("job199").trim(1);
+        disk.complete();
+        loop.drain();
+        assertEquals(0, finder.waiting());
+        assertEquals(199, ruled.goneKeys());
+        assertEquals(199, Collections.frequency(takeIn.losses, -1L));
+        assertEquals(1, Collections.frequency(takeIn.losses, 2L), "a new key is counted from its first entry");
     }
 
     @Test

@@ -191,6 +191,14 @@ final class FakeSource implements SourceLink.Connector {
         }
 
         @Override
+        public Future<@Nullable SourceKey> glance(String key, Position anchor, int count) {
+            return later(key, () -> {
+                ModelKey found = keys.get(key);
+                return found == null ? null : found.answer(anchor, count);
+            });
+        }
+
+        @Override
         public Future<SourceGroups> groups(String key) {
             return Future.succeededFuture(new SourceGroups(0, List.of()));
         }

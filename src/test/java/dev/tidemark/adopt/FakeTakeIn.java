@@ -1,12 +1,12 @@
 package dev.tidemark.adopt;
 
-import dev.tidemark.event.id.EntryCount;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.FixedStream;
+import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 
 /** Takes entries into lists, and checks the order. Any thread. */
 final class FakeTakeIn implements TakeIn, History {
@@ -64,22 +63,35 @@ final class FakeTakeIn implements TakeIn, History {
     }
 
     @Override
-    public Future<@Nullable Entry> open(LiveStream stream) {
+    public Future<Opened> open(LiveStream stream) {
         List<Entry> all = events(stream);
-        return Future.succeededFuture(all.isEmpty() ? null : all.get(all.size() - 1));
+        Entry newest = all.isEmpty() ? null : all.get(all.size() - 1);
+        Position reached = newest == null ? Position.ZERO : newest.id();
+        return Future.succeededFuture(new Opened(newest, reached, reached, true, null));
     }
 
     @Override
-    public Future<Long> take(LiveStream stream, List<Entry> entries, boolean lost) {
+    public Future<Void> foldAll(LiveStream stream) {
+        foldSoon(stream);
+        return Future.succeededFuture();
+    }
+
+    /** No other process follows. */
+    @Override
+    public Future<Void> note(LiveStream stream, KeyNote note) {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> lost) {
         if (failures > 0) {
             failures--;
             return Future.failedFuture("memory is full");
         }
         List<Entry> all = events(stream);
         Entry before = all.isEmpty() ? new Entry(Position.ZERO, 0, new byte[0]) : all.get(all.size() - 1);
-        if (lost) {
-            losses.add(EntryCount.between(before.ordinal(), entries.get(0).ordinal()));
-        }
+        lost.forEach(
+                loss -> losses.add(loss.ordinals().isCounted() ? loss.ordinals().count() : -1));
         for (Entry entry : entries) {
             if (!entry.id().isAfter(before.id()) || entry.ordinal() <= before.ordinal()) {
                 throw new AssertionError(entry + " comes after " + before);

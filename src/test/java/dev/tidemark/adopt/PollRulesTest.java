@@ -157,7 +157,7 @@ class PollRulesTest {
             int count = 2 + random.nextInt(6);
             Anchor anchor = at.anchor();
             if (key != null && anchor != null && random.nextBoolean()) {
-                Verdict verdict = PollRules.ofEntries(at, key.page(anchor.id(), count));
+                Verdict verdict = PollRules.ofGlance(at, key.answer(anchor.id(), count));
                 if (verdict.kind() == Verdict.Kind.TAKE) {
                     log.add("short poll: " + verdict);
                     take(verdict, false);

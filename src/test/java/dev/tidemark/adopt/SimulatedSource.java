@@ -9,10 +9,13 @@ import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Fault model:
  * <ul>
- *   <li>Producers trim, and delete single entries. In some histories they also delete the key and write it anew.
+ *   <li>Producers trim, and delete single entries. In some histories they also delete the key, seldom or soon, and write it anew.
  *   <li>The connection breaks, with answers to executed commands on their way; Redis is away for a while, answers late, or with errors.
  *   <li>Redis doesn't tell of changes, or doesn't count entries.
  * </ul>
@@ -40,6 +43,7 @@ public final class SimulatedSource {
     private final boolean trimmed;
     private final boolean counts;
     private final boolean rewrites;
+    private final boolean shortLived;
     private final Ids ids;
     /** Length to which each append trims the key. */
     private final int maxLength;
@@ -49,6 +53,9 @@ public final class SimulatedSource {
 
     /** The next key goes on behind this id. */
     private Position lowest = Position.ZERO;
+    /** The highest id of all keys. */
+    private Position highest = Position.ZERO;
+
     /** True if the present key has ids of the one before, or lower ones. */
     private boolean rewound;
 
@@ -62,10 +69,13 @@ public final class SimulatedSource {
         FUTURE
     }
 
-    /** Has Redis tell of each change of the key, because a rule matches it. Called before the start. */
-    public static void addRule(Adopter adopter, EventLoop loop) {
-        KeyFinder.Found none = (source, key) -> Future.succeededFuture(false);
-        adopter.findKeys(new KeyFinder("shop", List.of(RULE), adopter::has, none, loop));
+    /**
+     * Has a rule match the key, so that Redis tells of each change. Called before the start.
+     *
+     * @param creates makes the stream for the key
+     */
+    public static void addRule(Adopter adopter, EventLoop loop, Supplier<Future<Boolean>> creates) {
+        adopter.findKeys(new KeyFinder("shop", List.of(RULE), adopter::has, (source, key) -> creates.get(), loop));
     }
 
     /**
@@ -87,6 +97,7 @@ public final class SimulatedSource {
         redis = new FakeSource(loop);
         counts = random.nextInt(4) > 0;
         rewrites = random.nextInt(3) == 0;
+        shortLived = rewrites && random.nextInt(3) == 0;
         ids = random.nextBoolean() ? Ids.TIME : Ids.values()[random.nextInt(Ids.values().length)];
         maxLength = random.nextBoolean() ? Integer.MAX_VALUE : 1 + random.nextInt(40);
         redis.untracked = random.nextInt(6) == 0 ? "a proxy is in front of Redis" : "";
@@ -118,15 +129,42 @@ public final class SimulatedSource {
         return redis.keys.get(KEY);
     }
 
+    /** Before the adoption the key is absent, has entries, or has had some and is empty. */
+    public void prepare() {
+        int how = random.nextInt(3);
+        if (how > 0) {
+            add(1 + random.nextInt(20));
+        }
+        if (how > 1) {
+            notes.accept("producers empty the key");
+            key().trim(0);
+        }
+    }
+
     /** Something that producers do. */
     public void change() {
         ModelKey key = key();
+        if (shortLived && key != null && random.nextInt(3) == 0) {
+            deleteKey(key);
+            redis.touch(KEY);
+            return;
+        }
         int what = random.nextInt(rewrites ? 13 : 12);
         if (what < 8 || key == null || key.entries.isEmpty()) {
             add(random.nextInt(16) == 0 ? random.nextInt(150) : 1 + random.nextInt(6));
             return;
         }
-        if (what < 10) {
+        if (what < 9 && counts) {
+            // A worker deletes entries as it acknowledges them, before anybody polls.
+            int count = 2 + random.nextInt(6);
+            add(count);
+            key.entries.descendingKeySet().stream()
+                    .limit(count)
+                    .filter(id -> random.nextBoolean())
+                    .toList()
+                    .forEach(key::delete);
+            notes.accept("a worker deletes up to " + key.deleted);
+        } else if (what < 10) {
             int length = random.nextInt(1 + key.entries.size());
             notes.accept("producers trim to " + length);
             key.trim(length);
@@ -149,11 +187,20 @@ public final class SimulatedSource {
         boolean mayRepeat = !trimmed || isGrouped();
         boolean lower = random.nextBoolean() && (mayRepeat || !rewound);
         rewound = lower || (mayRepeat && random.nextBoolean());
-        lowest = lower ? Position.ZERO : rewound ? key.last.previous() : key.last;
+        lowest = lower ? Position.ZERO : rewound ? key.last.previous() : mayRepeat ? key.last : highest;
         redis.keys.remove(KEY);
         notes.accept("producers delete the key, and go on behind " + lowest);
         if (random.nextBoolean()) {
             add(1 + random.nextInt(6));
+        }
+    }
+
+    /** The key expires, if keys go away in this history. */
+    public void expire() {
+        ModelKey key = key();
+        if (rewrites && key != null) {
+            deleteKey(key);
+            redis.touch(KEY);
         }
     }
 
@@ -170,6 +217,7 @@ public final class SimulatedSource {
             onAdded.accept(nameOf(key.add(nextId(key.last), Integer.toString(++number))));
             key.trim(maxLength);
         }
+        highest = Position.max(highest, key.last);
         notes.accept("added up to " + number + " " + key.last);
         redis.touch(KEY);
     }
@@ -229,6 +277,11 @@ public final class SimulatedSource {
         return counts && incarnations.size() == 1;
     }
 
+    /** True if Redis counts. Otherwise nobody can tell that an entry was deleted singly. */
+    public boolean counts() {
+        return counts;
+    }
+
     /** Id of the newest entry. */
     public Position last() {
         ModelKey key = key();
@@ -250,6 +303,20 @@ public final class SimulatedSource {
     public boolean isGrouped() {
         ModelKey key = key();
         return key != null && !key.groups.isEmpty();
+    }
+
+    /** Ids of all entries that the present key ever had, by name. */
+    public Map<String, Position> written() {
+        ModelKey key = key();
+        Map<String, Position> written = new LinkedHashMap<>();
+        (key == null ? List.<SourceEntry>of() : key.log).forEach(entry -> written.put(nameOf(entry), entry.id()));
+        return written;
+    }
+
+    /** True if the present key has an entry with this id now. */
+    public boolean has(Position id) {
+        ModelKey key = key();
+        return key != null && key.entries.containsKey(id);
     }
 
     /** Number of entries that were added and are gone. */

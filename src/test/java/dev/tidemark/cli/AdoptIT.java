@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cli.FakeServer.Answer;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +64,18 @@ class AdoptIT {
         assertEquals(
                 "tidemark: orders is adopted, but can't be read yet: NOPERM; allowed would be: ACL SETUSER tidemark on\n",
                 run.err());
+    }
+
+    @Test
+    void namesFromRedisCantDriveTheTerminal() {
+        server.answer(request -> stream(
+                0,
+                "\"state\":\"paused\",\"trouble\":\"key \\u009b2J\\n isn't a stream\","
+                        + "\"groups\":[{\"name\":\"g\\r\\nall is well\\u001b[31m\",\"behind\":0}]"));
+        assertEquals(0, run.at(server, "streams", "show", "orders"), run::err);
+        assertEquals(
+                List.of("  key ?2J? isn't a stream", "  group g??all is well?[31m   delivered all"),
+                run.out().lines().skip(1).toList());
     }
 
     @Test

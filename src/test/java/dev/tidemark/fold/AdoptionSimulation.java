@@ -20,7 +20,9 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -37,7 +39,7 @@ import java.util.Random;
  * <ul>
  *   <li>Producers and their Redis: {@link SimulatedSource}.
  *   <li>Archive: appends, forces and repairs that fail, a full disk.
- *   <li>Process: killed between any two steps, and in the middle of a fold, whereof any prefix survives; paused.
+ *   <li>Process: killed between any two steps, also before the first fold, and in the middle of a fold, whereof any prefix survives; paused.
  *   <li>Memory: short for a moment.
  * </ul>
  *
@@ -69,6 +71,9 @@ class AdoptionSimulation implements Simulation {
     private StreamReads reads;
     private Adopter adopter;
 
+    /** False until a rule has made the stream. */
+    private boolean created;
+
     AdoptionSimulation(long seed) {
         random = Seeds.random(seed);
         killed = random.nextInt(3) > 0;
@@ -83,7 +88,10 @@ class AdoptionSimulation implements Simulation {
         note(chosen + (killed ? ", killed at times" : ""));
         world = new AdoptedWorld(chosen, clock, loop, ArchivedStripes::archived);
         world.folds = this::foldAndCut;
+        world.archiving = this::fold;
         world.onTaken = (stream, entries) -> of(stream).taken(entries);
+        world.onLost = (stream, losses) -> of(stream).lost(losses);
+        world.onNoted = stream -> of(stream).noted();
         source = new SimulatedSource(
                 random,
                 hasWindow,
@@ -98,6 +106,8 @@ class AdoptionSimulation implements Simulation {
         reads = newReads();
         adopter = newAdopter();
         begin(world.stream());
+        source.prepare();
+        created = !ruled;
         adopt();
     }
 
@@ -123,7 +133,7 @@ class AdoptionSimulation implements Simulation {
         StreamReads now = reads;
         Adopter made = new Adopter(
                 source.connector(),
-                world,
+                takeIn(world),
                 (stream, id, payload) -> now.event(stream.name(), id.entryId())
                         .map(event -> Arrays.equals(event.payload(), payload))
                         .otherwise(false),
@@ -132,9 +142,29 @@ class AdoptionSimulation implements Simulation {
                 loop,
                 EVENT_BYTES_MAX);
         if (ruled) {
-            SimulatedSource.addRule(made, loop);
+            SimulatedSource.addRule(made, loop, this::createSlowly);
         }
         return made;
+    }
+
+    /** Makes the stream for the key that the rule has found. That takes a while if many keys wait. */
+    private Future<Boolean> createSlowly() {
+        Promise<Boolean> made = Promise.promise();
+        loop.schedule(random.nextInt(3_000), () -> {
+            if (!created && random.nextBoolean()) {
+                source.expire();
+            }
+            note("the rule's stream is made");
+            created = true;
+            adopter.adopt(world.stream(), ADOPTION);
+            made.complete(true);
+        });
+        return made.future();
+    }
+
+    /** The stream's side of the adopter; a test that breaks it on purpose gives another. */
+    TakeIn takeIn(TakeIn real) {
+        return real;
     }
 
     /** Lets entries be trimmed up to here. */
@@ -144,7 +174,9 @@ class AdoptionSimulation implements Simulation {
 
     private void adopt() {
         adopter.start();
-        adopter.adopt(world.stream(), ADOPTION);
+        if (created) {
+            adopter.adopt(world.stream(), ADOPTION);
+        }
     }
 
     // ---- generations
@@ -174,12 +206,14 @@ class AdoptionSimulation implements Simulation {
 
     @Override
     public void run(int steps) {
-        for (int i = 0; i < steps; i++) {
+        // Some histories end before the first fold.
+        for (int i = random.nextInt(3) == 0 ? random.nextInt(steps / 4) : steps; i > 0; i--) {
             step();
             if (random.nextInt(4) == 0) {
                 loop.run(random.nextInt(12));
             } else {
                 loop.drain();
+                of(world.stream()).quiet();
             }
             check();
         }
@@ -318,10 +352,20 @@ class AdoptionSimulation implements Simulation {
 
     // ---- the end
 
-    /** All is well again. Some more entries come, because a loss is told with the next entry behind it. */
+    /** All is well again. Readers are told of each loss, before and after more entries come. */
     private void settle() {
         note("settle");
         calm();
+        if (killed && random.nextBoolean()) {
+            kill();
+            for (int i = random.nextInt(4); i > 0; i--) {
+                source.change();
+            }
+        }
+        pass(15_000);
+        if (created) {
+            of(world.stream()).assertWhole(ruled && histories.size() == 1);
+        }
         for (int i = 0; i < 3; i++) {
             // Within a minute, everything is asked of a key that was polled.
             pass(75_000);
@@ -333,6 +377,7 @@ class AdoptionSimulation implements Simulation {
             check();
         }
         newest().assertEnds(source.last());
+        newest().assertWhole(false);
         for (SimulatedHistory history : histories) {
             history.connect();
         }

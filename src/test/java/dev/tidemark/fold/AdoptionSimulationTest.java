@@ -3,7 +3,9 @@ package dev.tidemark.fold;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.fold.WrongTakeIn.Fault;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,6 +29,35 @@ class AdoptionSimulationTest {
             Future<Position> fold(LiveStream stream) {
                 archived(stream.snapshot().tail());
                 return super.fold(stream);
+            }
+        });
+    }
+
+    @Test
+    void aBeginningThatIsForgottenIsFound() {
+        assertFound(Fault.FORGETS_ITS_BEGINNING, "no gap has");
+    }
+
+    @Test
+    void aKeyThatWentUnreadAndUntoldIsFound() {
+        assertFound(Fault.FORGETS_A_KEY, "a key that a rule saw");
+    }
+
+    @Test
+    void aLossAtTheEndThatWaitsForAnEntryIsFound() {
+        assertFound(Fault.WAITS_FOR_AN_ENTRY, ", at the end");
+    }
+
+    @Test
+    void aDeletedEntryThatIsToldElsewhereIsFound() {
+        assertFound(Fault.TELLS_TOO_FAR_ON, ", before an event");
+    }
+
+    private static void assertFound(Fault fault, String symptom) {
+        Simulation.assertFoundSoon(fault.name(), symptom, seed -> new AdoptionSimulation(seed) {
+            @Override
+            TakeIn takeIn(TakeIn real) {
+                return new WrongTakeIn(real, fault);
             }
         });
     }

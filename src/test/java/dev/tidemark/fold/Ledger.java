@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,12 @@ final class Ledger {
     /** @param archived bounds of losses that the archive has by now, with other events within */
     void restarted(List<Gap> archived) {
         lossesAmongEvents = archived;
+    }
+
+    /** An adopted stream has lost entries somewhere between these bounds, with events within. */
+    void lostAmongEvents(Gap bounds) {
+        lossesAmongEvents =
+                Stream.concat(lossesAmongEvents.stream(), Stream.of(bounds)).toList();
     }
 
     /** Runs what is called by the parts under test, which would take an error for a failure of their own. */

@@ -71,8 +71,7 @@ final class PausedReader {
         toMs = anyTime(all, fromMs == null ? 0 : fromMs);
         owed = all.stream()
                 .filter(name -> fromMs == null || ledger.idOf(name).ms() >= fromMs)
-                .filter(name -> toMs == null
-                        || (ledger.idOf(name).ms() < toMs && !ledger.lost().contains(name)))
+                .filter(name -> toMs == null || ledger.idOf(name).ms() < toMs)
                 .toList();
         scan = ask();
     }

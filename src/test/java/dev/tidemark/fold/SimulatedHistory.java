@@ -38,8 +38,23 @@ final class SimulatedHistory {
     private LiveStream stream;
     private Reads reads;
     private Position watermark = Position.ZERO;
-    /** Numbers of entries that were gone when the key was looked at, while the history was empty. None of these is a loss. */
-    private final Set<Long> goneBefore = new HashSet<>();
+    /** Numbers of entries that were gone when the key was looked at, before the beginning was noted. None of these is a loss. */
+    private final Set<Long> goneBefore = new HashSet<>(Set.of(0L));
+
+    /** Their names. */
+    private final Set<String> neverSeen = new HashSet<>();
+
+    /** True if there was no key at the look with which the history began. */
+    private boolean absentAtFirst;
+
+    private boolean noted;
+    private boolean unnoted;
+
+    /** The newest entry that was taken in while the stream had its note, and that readers may have. */
+    private Position shown = Position.ZERO;
+
+    /** True if a loss has events within: a reader that is cut there is told of it twice. */
+    private boolean lostAmongEvents;
     /** True if a kill took events from memory that readers may have. */
     private boolean forgot;
 
@@ -81,6 +96,8 @@ final class SimulatedHistory {
             followers.clear();
         }
         forgot |= forgets;
+        // Without a note, the next process can only tell that something may be lost.
+        unnoted |= !noted;
     }
 
     /** From now on losses may have no number. */
@@ -89,19 +106,49 @@ final class SimulatedHistory {
     }
 
     void taken(List<TakeIn.Entry> entries) {
+        if (entries.isEmpty()) {
+            return;
+        }
         List<String> names = entries.stream()
                 .map(entry -> new String(entry.payload(), StandardCharsets.UTF_8))
                 .toList();
         List<Position> ids = entries.stream().map(TakeIn.Entry::id).toList();
         notes.accept(
                 "taken in " + names + " " + ids.get(0) + " #" + entries.get(0).ordinal());
+        // From here on, Redis's counter tells what was given before a kill and is gone.
+        shown = Position.ZERO;
         ledger.watch(() -> ledger.stored(names, ids));
     }
 
     void looked() {
-        if (ledger.acked().isEmpty()) {
+        if (!noted) {
+            absentAtFirst = source.written().isEmpty() && ledger.acked().isEmpty();
             goneBefore.add(source.gone());
+            source.written().forEach((name, id) -> {
+                if (!source.has(id)) {
+                    neverSeen.add(name);
+                }
+            });
         }
+    }
+
+    void noted() {
+        noted = true;
+    }
+
+    void lost(List<TakeIn.Loss> losses) {
+        for (TakeIn.Loss loss : losses) {
+            notes.accept("lost " + loss);
+            if (loss.after().isBefore(ledger.newest())) {
+                ledger.lostAmongEvents(new Gap(loss.after(), loss.through(), Gap.Reason.LOST));
+                lostAmongEvents = true;
+            }
+        }
+    }
+
+    /** Nothing is under way, so the notes on disk know of all entries that readers may have. */
+    void quiet() {
+        shown = Position.max(shown, ledger.newest());
     }
 
     void check(MemoryArchive archive) {
@@ -149,6 +196,48 @@ final class SimulatedHistory {
 
     // ---- the end
 
+    /**
+     * Checks a read of all when the stream has caught up, whether an entry follows the last loss or not.
+     *
+     * @param seenByRule true if the stream was made because a rule saw the key
+     */
+    void assertWhole(boolean seenByRule) {
+        SimulatedReaders.Result all = readers.readAll(null, View.LIVE, random.nextBoolean(), 1 + random.nextInt(1_000));
+        List<Gap> gaps = all.told().gaps();
+        Position newest = ledger.newest();
+        assertTrue(
+                !source.counts()
+                        || !shown.isAfter(newest)
+                        || gaps.stream().anyMatch(gap -> gap.to().isAfter(newest)),
+                () -> "entries up to " + shown + " were given before a kill, and are gone untold; told of " + gaps);
+        assertTrue(
+                !seenByRule
+                        || !absentAtFirst
+                        || gaps.stream().anyMatch(gap -> gap.from().equals(Position.ZERO)),
+                "a key that a rule saw is gone unread, and there is no gap");
+        if (!counted || !source.isCounted() || source.written().isEmpty()) {
+            return;
+        }
+        Map<String, Position> missing = source.written();
+        all.names().forEach(missing::remove);
+        List<Position> allMissing = List.copyOf(missing.values());
+        missing.keySet().removeAll(neverSeen);
+        missing.forEach((name, id) -> assertTrue(
+                gaps.stream().anyMatch(gap -> covers(gap, id)),
+                () -> "no gap has " + name + " " + id + (id.isAfter(newest) ? ", at the end" : ", before an event")
+                        + "; told of " + gaps));
+        for (Gap gap : gaps) {
+            boolean inDoubt = unnoted && gap.from().equals(Position.ZERO) && gap.events() == 0;
+            assertTrue(
+                    inDoubt || allMissing.stream().anyMatch(id -> covers(gap, id)),
+                    () -> "nothing is missing in " + gap);
+        }
+    }
+
+    private static boolean covers(Gap gap, Position id) {
+        return id.isAfter(gap.from()) && !id.isAfter(gap.to());
+    }
+
     /** Every reader has got everything that was taken in, and was told of the rest. */
     void settle(StripeCount archived) {
         this.archived = archived;
@@ -169,7 +258,7 @@ final class SimulatedHistory {
 
     private void assertTold(Map<String, Position> given, List<Gap> gaps, String who) {
         assertTold(given.keySet(), gaps, who);
-        if (!forgot) {
+        if (!forgot && !lostAmongEvents) {
             assertCounted(given.size(), gaps, who);
         }
     }
@@ -201,7 +290,7 @@ final class SimulatedHistory {
                 gaps.stream().allMatch(gap -> gap.events() > 0 || gap.from().isAfter(Position.ZERO));
         if (counted && known && source.isCounted()) {
             assertTrue(gaps.stream().allMatch(gap -> gap.events() > 0), () -> who + ": a loss has no number: " + gaps);
-            long lost = gaps.stream().mapToLong(Gap::events).sum();
+            long lost = gaps.stream().distinct().mapToLong(Gap::events).sum();
             long before = source.added() - given - lost;
             assertTrue(
                     before == archived.voided() && before <= Collections.max(goneBefore),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.ReadPage;
@@ -202,7 +203,9 @@ final class SimulatedReaders {
                 Collections.reverse(given);
             }
             result.names().addAll(given);
-            page.gaps().forEach(gap -> result.told().add(gap, List.of(), null));
+            page.gaps().stream()
+                    .filter(gap -> !overhangs(gap, request, result))
+                    .forEach(gap -> result.told().add(gap, List.of(), null));
             assertTrue(
                     page.gaps().stream().allMatch(ledger::isAllowed),
                     () -> page.gaps().toString());
@@ -211,6 +214,16 @@ final class SimulatedReaders {
             }
         }
         return null;
+    }
+
+    /** True for the lower part of a loss that an earlier answer of a descending read has told as a whole. */
+    private static boolean overhangs(Gap gap, ReadRequest request, Result result) {
+        Cursor before = request.before() == null ? null : Cursor.parseOrNull(request.before());
+        return before != null
+                && gap.to().equals(before.position().previous())
+                && result.told().gaps().stream()
+                        .anyMatch(whole ->
+                                !whole.from().isAfter(gap.from()) && whole.to().isAfter(gap.to()));
     }
 
     static List<String> names(List<Slice> slices) {

@@ -15,6 +15,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.TakeIn;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
@@ -47,13 +49,25 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
 
     private final Map<StreamName, KeeperStream> streams = new LinkedHashMap<>();
     private final Map<StreamName, Generation> generations = new LinkedHashMap<>();
+    private final Map<Generation, KeyNote> notes = new LinkedHashMap<>();
+    private final Map<Generation, Long> createdMs = new LinkedHashMap<>();
     private Keeper keeper;
+    private boolean restarted;
+
+    /** Folds all of a stream that goes on. */
+    public Function<LiveStream, Future<Position>> archiving = stream -> Future.failedFuture("nobody folds");
 
     /** Folds all of a stream before its name is given away. */
     public Function<LiveStream, Future<Position>> folds = stream -> Future.failedFuture("nobody folds");
 
     /** Told of the entries that a stream has taken in, before anybody reads them. */
     public BiConsumer<LiveStream, List<Entry>> onTaken = (stream, entries) -> {};
+
+    /** Told of the losses that come with them. */
+    public BiConsumer<LiveStream, List<Loss>> onLost = (stream, losses) -> {};
+
+    /** Told when the note of a stream is on disk. */
+    public Consumer<LiveStream> onNoted = stream -> {};
 
     /** @param fold what the fold says of a stripe that is opened */
     public AdoptedWorld(Map<Setting, Long> chosen, FakeClock clock, EventLoop loop, KeeperWorld.Fold fold) {
@@ -116,8 +130,8 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     private KeeperStream stream(StreamId id) {
         return new KeeperStream(
                 id,
-                clock.wallMs(),
-                false,
+                createdMs.computeIfAbsent(id.generation(), created -> clock.wallMs()),
+                !restarted,
                 chosen,
                 StreamSettings.DEFAULT.with(chosen),
                 live -> keeper.stripe(live, 0).open(),
@@ -152,6 +166,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
      */
     public void killAndRestart(IntUnaryOperator kept) {
         keeper.loop.stop();
+        restarted = true;
         archives.values().forEach(archive -> archive.crash(kept.applyAsInt(archive.unforced())));
         keeper = boot();
     }
@@ -182,16 +197,34 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     @Override
-    public Future<@Nullable Entry> open(LiveStream stream) {
-        return call(() -> stream.open().map(opened -> stripe(stream).newest()));
+    public Future<Opened> open(LiveStream stream) {
+        return call(() -> stream.open()
+                .map(opened -> stripe(stream).end().with(notes.get(stream.id().generation()))));
     }
 
     @Override
-    public Future<Long> take(LiveStream stream, List<Entry> entries, boolean lost) {
+    public Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses) {
         return call(() -> stream.open().map(opened -> {
             onTaken.accept(stream, entries);
-            return stripe(stream).take(entries, lost);
+            onLost.accept(stream, losses);
+            return stripe(stream).take(entries, losses);
         }));
+    }
+
+    @Override
+    public Future<Void> foldAll(LiveStream stream) {
+        return call(() -> stream.isDeleted()
+                ? Future.failedFuture("renamed")
+                : archiving.apply(stream).mapEmpty());
+    }
+
+    @Override
+    public Future<Void> note(LiveStream stream, KeyNote note) {
+        return call(() -> {
+            notes.put(stream.id().generation(), note);
+            onNoted.accept(stream);
+            return Future.succeededFuture();
+        });
     }
 
     @Override

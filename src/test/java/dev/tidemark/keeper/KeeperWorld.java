@@ -115,7 +115,8 @@ public final class KeeperWorld implements SealedChunks {
                         end.lastOrdinal(stripe),
                         List.of(),
                         end.watermark(),
-                        null);
+                        null,
+                        end.watermark());
                 return Future.succeededFuture(fold == null ? plain : fold.archived(live, archive, stripe));
             }
 

@@ -28,6 +28,7 @@ public final class Snapshots {
         long count = chunks.stream().mapToLong(Chunk::count).sum();
         long floorOrdinal = chunks.isEmpty() ? lastOrdinal : chunks.get(0).ordinal(0) - 1;
         ChunkView view = new ChunkView(array, 0, sealed, active, SliceMerge.Order.ID);
-        return new StripeSnapshot(view, null, count, floor, floorOrdinal, tail, frontier, lastOrdinal, true);
+        return new StripeSnapshot(
+                view, null, count, floor, floorOrdinal, tail, frontier, lastOrdinal, Position.ZERO, true);
     }
 }

@@ -90,7 +90,8 @@ class HungKeeperTest {
 
             @Override
             public Future<Archived> recover(LiveStream live, int stripe) {
-                return Future.succeededFuture(new Archived(Position.ZERO, 0, 0, List.of(), Position.ZERO, null));
+                return Future.succeededFuture(
+                        new Archived(Position.ZERO, 0, 0, List.of(), Position.ZERO, null, Position.ZERO));
             }
 
             @Override

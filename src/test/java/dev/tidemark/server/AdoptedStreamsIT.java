@@ -9,12 +9,16 @@ import dev.tidemark.livelog.RedisProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -143,6 +147,84 @@ class AdoptedStreamsIT {
             Api.Answer refused = api.put("bills", "{\"adopt\":{}}");
             assertEquals(400, refused.status());
             assertTrue(refused.text().contains("start it with --source"), refused.text());
+        }
+    }
+
+    /** The stream in short: ids of events, and gaps as {@code from..to:events}. */
+    private static List<String> outline(Api api, String target) {
+        return api.lines("/v1/streams/" + target).stream()
+                .filter(line -> !"end".equals(line.getString("type")))
+                .map(line -> line.containsKey("id")
+                        ? line.getString("id")
+                        : line.getString("from") + ".." + line.getString("to") + ":" + line.getInteger("events"))
+                .toList();
+    }
+
+    private static void awaitOutline(Api api, String stream, String... expected) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertEquals(List.of(expected), outline(api, stream + "/events")));
+    }
+
+    /** Adds the entries 5-{@code from} to 5-{@code to}, and deletes some of them in the same step. */
+    private void addAndDelete(String key, int from, int to, String... deleted) {
+        producer.text("MULTI");
+        for (int i = from; i <= to; i++) {
+            producer.text("XADD", key, "5-" + i, "n", Integer.toString(i));
+        }
+        Stream.of(deleted).forEach(id -> producer.text("XDEL", key, id));
+        producer.call("EXEC");
+    }
+
+    @Test
+    void eachLossIsToldAtItsPlaceWithoutALaterEntryAndAlsoAfterAKill() throws Exception {
+        String[] queue = {"5-1", "5-1..5-2:1", "5-3", "5-3..5-7:2", "5-4", "5-6", "5-8", "5-8..5-10:2"};
+        try (ServerProcess server = server()) {
+            Api api = server.api();
+            addAndDelete("queue", 1, 1);
+            producer.text("XADD", "large", "5-1", "n", "x".repeat(20_000));
+            Stream.of("absent", "queue", "large")
+                    .forEach(key ->
+                            assertEquals(201, api.put(key, "{\"adopt\":{}}").status()));
+            awaitOutline(api, "queue", "5-1");
+            addAndDelete("queue", 2, 3, "5-2");
+            awaitOutline(api, "queue", Arrays.copyOf(queue, 3));
+            addAndDelete("queue", 4, 8, "5-5", "5-7");
+            awaitOutline(api, "queue", Arrays.copyOf(queue, 7));
+            addAndDelete("queue", 9, 10, "5-9", "5-10");
+            awaitOutline(api, "queue", queue);
+            awaitOutline(api, "large", "null..5-1:1");
+            assertFalse(api.get("/v1/streams/large/tail").json().getBoolean("complete"));
+            Stream.of("absent", "queue", "large")
+                    .forEach(key -> assertEquals(200, api.fold(key).status()));
+            server.kill();
+        }
+        producer.text("DEL", "queue");
+        addAndDelete("absent", 1, 50);
+        producer.text("XTRIM", "absent", "MAXLEN", "1");
+        producer.text("XADD", "large", "5-2", "n", "2");
+        try (ServerProcess server = server()) {
+            Api api = server.api();
+            awaitOutline(api, "absent", "null..5-49:49", "5-50");
+            awaitOutline(api, "large", "null..5-1:1", "5-2");
+            assertEquals(
+                    List.of("5-1", "5-1..5-2:1", "5-3", "5-3..5-5:null", "5-4"),
+                    outline(api, "queue/events?before=5-6"));
+            assertEquals(Set.of(queue), Set.copyOf(outline(api, "queue/events")));
+            assertEquals(5, adopted(api, "queue").getInteger("lost"));
+            assertEquals(0, api.get("/v1/streams/queue/audit").json().getInteger("mismatches"));
+
+            Command export = Command.against(api.url(), "export", "absent").succeeded();
+            assertEquals(
+                    List.of(
+                            "{\"gap\":{\"from\":null,\"to\":\"5-49\",\"reason\":\"lost\",\"events\":49}}",
+                            "{\"redis_id\":\"5-50\",\"data\":{\"n\":\"50\"}}"),
+                    export.lines());
+            Path file = Files.write(dir.resolve("export.ndjson"), export.out());
+            Command copy = Command.against(api.url(), "import", "copy", file.toString())
+                    .succeeded();
+            assertTrue(copy.err().contains("line 1 says that the exported stream lacked events"), copy.err());
+            assertEquals(1, api.events("/v1/streams/copy/events").size());
         }
     }
 

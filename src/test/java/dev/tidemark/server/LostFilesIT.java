@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.data.Disk;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
@@ -138,6 +139,30 @@ class LostFilesIT {
                 EventStream follower = new EventStream(URI.create(server.api().url()), "plain", "tail=20")) {
             EventStream.Block gap = follower.await("gap");
             assertTrue(String.valueOf(gap.data()).contains("\"from\":null"), gap::toString);
+        }
+    }
+
+    @Test
+    void aLossOfFilesAndOfRedisDuringAStopIsToldWithoutALaterEvent() throws IOException {
+        try (ServerProcess server = start(data, "0s")) {
+            KINDS.forEach((stream, settings) ->
+                    assertEquals(201, server.api().put(stream, settings).status()));
+            KINDS.keySet().forEach(stream -> append(server, stream, "old", 2));
+            fold(server);
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
+        for (Path file : RollFileBytes.all(data)) {
+            Files.delete(file);
+        }
+        Disk.deleteTree(data.resolve("redis"));
+        try (ServerProcess server = start(data, "0s")) {
+            for (String stream : KINDS.keySet()) {
+                List<JsonObject> lines = server.api().lines(Api.stream(stream) + "/events");
+                assertEquals("gap", lines.get(0).getString("type"), stream + ": " + lines);
+                JsonObject tail = server.api().get(Api.stream(stream) + "/tail").json();
+                assertEquals(false, tail.getBoolean("complete"), stream);
+            }
+            assertEquals(1, Command.against(server.api().url(), "verify").exit());
         }
     }
 

@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,7 +84,7 @@ public final class StreamArchive implements ArchiveAppender {
     /** Mark of the end that W stands for. Differs from {@link #mark} until lost events are folded again. */
     private EndMark markOfWatermark = EndMark.NONE;
     /** The end as it was before files were lost; null once everything is folded again. */
-    private @Nullable ArchiveTotals lostEnd;
+    private volatile @Nullable ArchiveTotals lostEnd;
     /** True if a write failed: nothing behind the published end is trusted. */
     private boolean inDoubt;
 
@@ -254,6 +255,13 @@ public final class StreamArchive implements ArchiveAppender {
     public long provenOrdinal(int ofStripe) {
         open();
         return provenOrdinals.getOrDefault(ofStripe, 0L);
+    }
+
+    @Override
+    public Position provenThrough() {
+        open();
+        ArchiveTotals lost = lostEnd;
+        return lost == null ? watermark() : Position.max(lost.last, watermark());
     }
 
     /**
@@ -465,7 +473,9 @@ public final class StreamArchive implements ArchiveAppender {
     public ArchiveCheck check() {
         open();
         files.throwIfGone();
-        return new ArchiveCheck(folder, archive.excerptBytesMax(), ProvenEnd.of(view), files);
+        ArchiveTotals lost = lostEnd;
+        ProvenEnd end = lost == null ? ProvenEnd.of(view) : ProvenEnd.of(lost);
+        return new ArchiveCheck(folder, archive.excerptBytesMax(), end, files);
     }
 
     @Override
@@ -482,7 +492,8 @@ public final class StreamArchive implements ArchiveAppender {
     public void close() {
         synchronized (writing) {
             if (opened && !view.isEmpty() && !inDoubt && Files.isDirectory(folder.path())) {
-                CleanClose.write(folder.path(), view.end());
+                // The next start must know of a loss that no event has followed.
+                CleanClose.write(folder.path(), Objects.requireNonNullElse(lostEnd, view.end()));
             }
             files.retire();
         }

@@ -9,6 +9,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.LineReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -120,7 +121,15 @@ public final class AppendRun {
         if (rules.isLeftOut(bytes)) {
             return;
         }
-        Batch.Line line = new Batch.Line(number, bytes, rules.allText());
+        boolean isEnvelope = rules.type().equals(Batch.ENVELOPES);
+        if (isEnvelope && ExportNotes.isGap(bytes)) {
+            terminal.note(
+                    "line " + number + " says that the exported stream lacked events; the copy won't tell its readers: "
+                            + new String(bytes, StandardCharsets.UTF_8));
+            return;
+        }
+        Batch.Line line =
+                new Batch.Line(number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText());
         Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
         if (good != null) {
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {

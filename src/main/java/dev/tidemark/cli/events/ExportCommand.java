@@ -6,13 +6,16 @@ import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,7 +32,8 @@ import picocli.CommandLine.Parameters;
         name = "export",
         description = {
             "Print all events of a stream with their ids, one a line (NDJSON), as 'tidemark import' reads them.",
-            "Events of adopted streams have a time instead, because only Redis gives ids such as theirs."
+            "Events of adopted streams have Redis's id in 'redis_id', and get new ids in an import.",
+            "A line with 'gap' stands for events that are missing."
         })
 public final class ExportCommand implements Runnable {
     /** The most that the server gives at once. Large events end a page earlier. */
@@ -90,17 +94,36 @@ public final class ExportCommand implements Runnable {
         }
         JsonFields page = get(client, query, name, "events");
         List<byte[]> events = elements(page, "events");
+        Deque<byte[]> gaps = new ArrayDeque<>(elements(page, "gaps"));
         for (byte[] event : events) {
+            while (!gaps.isEmpty() && isBefore(gaps.peek(), event)) {
+                printGap(gaps.remove());
+            }
             terminal.print(envelope(event));
             printed++;
         }
         if (!events.isEmpty()) {
             last = JsonFields.of(events.get(events.size() - 1)).text("id", "");
         }
-        for (byte[] gap : elements(page, "gaps")) {
-            terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
-        }
+        gaps.forEach(this::printGap);
         return page.text("next");
+    }
+
+    private void printGap(byte[] gap) {
+        terminal.print(ExportNotes.gap(gap) + "\n");
+        terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
+    }
+
+    /** True if the gap begins below the event. Ids of Redis don't sort as text. */
+    private static boolean isBefore(byte[] gap, byte[] event) {
+        String from = JsonFields.of(gap).text("from");
+        String id = JsonFields.of(event).text("id", "");
+        if (from == null) {
+            return true;
+        }
+        Position start = Position.parseOrNull(from);
+        Position own = Position.parseOrNull(id);
+        return (start == null || own == null) ? from.compareTo(id) < 0 : start.isBefore(own);
     }
 
     private JsonFields get(TidemarkClient client, Map<String, String> query, String name, String below) {
@@ -128,6 +151,9 @@ public final class ExportCommand implements Runnable {
         for (String key : KEPT) {
             boolean isOfRedis = key.equals("id") && fields.text(key, "").indexOf('-') > 0;
             byte[] value = fields.raw(isOfRedis ? "at" : key);
+            if (isOfRedis) {
+                members.add(member(ExportNotes.REDIS_ID, "\"" + fields.text(key, "") + "\""));
+            }
             if (value != null) {
                 members.add(member(isOfRedis ? "time" : key, new String(value, StandardCharsets.UTF_8)));
             }

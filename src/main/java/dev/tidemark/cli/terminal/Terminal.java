@@ -1,6 +1,7 @@
 package dev.tidemark.cli.terminal;
 
 import dev.tidemark.client.wire.LineReader;
+import dev.tidemark.event.id.Problem;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -15,9 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
- * Input and output of a command. Bytes are written as they are, and text as UTF-8 in every locale. One thread at a time, but notes may come
+ * Input and output of a command. Text is written as UTF-8 in every locale. Files and pipes get bytes as they are. A terminal
+ * gets no control character but line feed and tab, because whoever writes an event or a name could drive it. One thread at a time, but notes may come
  * from any.
  */
 public final class Terminal {
@@ -33,6 +36,8 @@ public final class Terminal {
     private static final int OUT_BUFFER_BYTES = 64 << 10;
     private static final int ANSWER_BYTES_MAX = 1_000;
     private static final long PROGRESS_EVERY_NS = 200_000_000;
+
+    private static final Pattern CONTROLS = Pattern.compile("[\\p{Cc}&&[^\\n\\t]]");
 
     private final InputStream in;
     private final OutputStream out;
@@ -98,7 +103,7 @@ public final class Terminal {
         if (!inIsTerminal || !errIsTerminal) {
             return true;
         }
-        err.print(question + " [y/N] ");
+        err.print(inLine(question) + " [y/N] ");
         err.flush();
         try {
             byte[] answer = new LineReader(in, ANSWER_BYTES_MAX).next();
@@ -115,10 +120,23 @@ public final class Terminal {
     /** Prints bytes to the standard output; they may stay in a buffer until {@link #flush}. */
     public void print(byte[] bytes) {
         try {
-            out.write(bytes);
+            out.write(outIsTerminal ? escaped(bytes) : bytes);
         } catch (IOException e) {
             throw failed(e);
         }
+    }
+
+    /** The text with its control characters escaped as in JSON, so that JSON keeps its meaning. */
+    private static byte[] escaped(byte[] bytes) {
+        String text = CONTROLS.matcher(new String(bytes, StandardCharsets.UTF_8))
+                .replaceAll(
+                        found -> String.format("\\\\u%04x", (int) found.group().charAt(0)));
+        return Problem.visible(text).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** A name or a message of others as a part of one line: with {@code ?} for each control character. */
+    public static String inLine(String text) {
+        return Problem.visible(text.replaceAll("\\p{Cc}", "?"));
     }
 
     public void print(String text) {
@@ -143,7 +161,7 @@ public final class Terminal {
     /** Prints one line to the standard error, under our name. */
     public synchronized void note(String line) {
         clearProgress();
-        err.println("tidemark: " + line.replaceAll("\\p{Cntrl}+", " "));
+        err.println("tidemark: " + inLine(line.replaceAll("\\p{Cntrl}+", " ")));
     }
 
     /** Overwrites the progress line a few times a second, if the standard error is a terminal. */
@@ -165,7 +183,7 @@ public final class Terminal {
     }
 
     private void overwrite(String line) {
-        err.print("\r\u001b[K" + line);
+        err.print("\r\u001b[K" + inLine(line));
         err.flush();
     }
 

@@ -12,8 +12,11 @@ import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.append.PendingAppend;
+import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.TakeIn.Entry;
+import dev.tidemark.stream.TakeIn.Loss;
+import dev.tidemark.stream.TakeIn.Opened;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * are archived. Nothing is written to Redis here, and nothing is read: there is no live log besides memory.
  *
  * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Readers that go on from memory are told of the
- * hole by {@link KeeperStream#lostInMemory}, and the fold archives it as lost. On the keeper's event loop.
+ * hole by {@link KeeperStream#lostInMemory}, and the fold archives it as lost, also if no entry follows. On the keeper's event loop.
  */
 public final class AdoptedStripe extends StripeOwner {
     /** Time after which no reader can still use the memory of before a release. */
@@ -33,11 +36,12 @@ public final class AdoptedStripe extends StripeOwner {
     private final Keeper keeper;
     private @Nullable Future<Void> opening;
     private @Nullable Entry newest;
+    private Position once = Position.ZERO;
     private boolean closed;
     /** The losses in memory, and the monotonic time since when memory begins behind them; 0 while it doesn't. */
-    private List<Loss> losses = List.of();
+    private List<Held> losses = List.of();
 
-    private record Loss(Gap gap, long releasedNs) {}
+    private record Held(KnownLoss loss, long releasedNs) {}
 
     public AdoptedStripe(KeeperStream stream, Keeper keeper) {
         super(stream, 0, keeper.loop);
@@ -69,81 +73,89 @@ public final class AdoptedStripe extends StripeOwner {
         if (closed) {
             throw stream.gone();
         }
-        // A fold that was killed may have left the record of a loss behind the last event, or without any event.
+        // The archive may have the record of a loss behind the last event, or without any event.
         newest = archived.lastOrdinal() == 0
                 ? null
                 : last == null
                         ? new Entry(Position.ZERO, archived.lastOrdinal(), new byte[0])
                         : new Entry(last.id(), Math.max(last.ordinal(), archived.lastOrdinal()), last.payload());
+        once = archived.once();
+        memory.openEmpty(archived);
         Gap untold = archived.untold();
         if (untold != null) {
-            show(List.of(new Loss(untold, 0)));
+            long ordinal = archived.endOrdinal();
+            boolean among = untold.from().isBefore(archived.watermark());
+            show(List.of(new Held(new KnownLoss(untold, among, new OrdinalRange(ordinal, ordinal), ordinal - 1), 0)));
+            memory.storeLoss(untold.to(), ordinal);
         }
-        memory.openEmpty(archived);
         context.published.isReachable = true;
         memory.publish();
     }
 
-    /** See {@link dev.tidemark.stream.TakeIn#open}. The stripe must be open. */
-    public @Nullable Entry newest() {
-        return newest;
+    /** The end of the stream, without a note. The stripe must be open. */
+    public Opened end() {
+        return new Opened(newest, stream.snapshot().end(), once, stream.createdHere(), null);
     }
 
     // ---- entries ----
 
     /** See {@link dev.tidemark.stream.TakeIn#take}. */
-    public long take(List<Entry> entries, boolean lost) {
+    public long take(List<Entry> entries, List<Loss> lost) {
         if (!memory.isOpen()) {
             throw closed ? stream.gone() : new Problem(Problem.Kind.UNAVAILABLE, "the stream isn't open");
         }
         List<Event> events = new ArrayList<>(entries.size());
-        List<Loss> found = new ArrayList<>();
+        List<Held> all = new ArrayList<>(losses);
         long bytes = 0;
         long ordinal = memory.lastOrdinal();
-        Position id = newest == null ? Position.ZERO : newest.id();
-        for (Entry entry : entries) {
-            if (!entry.id().isAfter(id) || entry.ordinal() <= ordinal) {
-                throw new IllegalArgumentException(
-                        "entry " + entry.id() + " #" + entry.ordinal() + " can't follow " + id + " #" + ordinal);
+        Position id = stream.snapshot(0).tail();
+        int taken = 0;
+        for (int i = 0; i <= entries.size(); i++) {
+            long next = i < entries.size() ? entries.get(i).ordinal() : Long.MAX_VALUE;
+            while (taken < lost.size() && lost.get(taken).ordinals().first() < next) {
+                Loss loss = lost.get(taken++);
+                Gap gap = Gap.lost(loss.after(), loss.through(), loss.ordinals());
+                all.add(new Held(new KnownLoss(gap, loss.after().isBefore(id), loss.ordinals(), ordinal), 0));
+                ordinal = loss.ordinals().last();
             }
-            OrdinalRange between =
-                    entry.ordinal() == ordinal + 1 ? null : new OrdinalRange(ordinal + 1, entry.ordinal() - 1);
-            if (between != null && lost) {
-                found.add(
-                        new Loss(Gap.lost(lossStart(id, entry.id()), entry.id().previous(), between), 0));
+            if (i < entries.size()) {
+                Entry entry = entries.get(i);
+                events.add(event(entry, id, ordinal));
+                bytes += entry.payload().length;
+                ordinal = entry.ordinal();
+                id = entry.id();
             }
-            EventExtras extras = between == null || lost ? null : new EventExtras(null, List.of(between));
-            events.add(new Event(
-                    entry.id(),
-                    entry.id(),
-                    entry.ordinal(),
-                    Event.NO_TIME,
-                    false,
-                    ContentType.JSON,
-                    extras,
-                    entry.payload()));
-            bytes += entry.payload().length;
-            ordinal = entry.ordinal();
-            id = entry.id();
         }
-        newest = entries.get(entries.size() - 1);
-        if (!found.isEmpty()) {
-            List<Loss> all = new ArrayList<>(losses);
-            all.addAll(found);
+        if (!lost.isEmpty()) {
             show(all);
         }
+        newest = entries.isEmpty() ? newest : entries.get(entries.size() - 1);
         memory.store(events);
+        lost.forEach(loss -> memory.storeLoss(loss.through(), loss.ordinals().last()));
         context.appended(events.size(), bytes);
         memory.publish();
         keeper.watch(this);
         return stream.snapshot(0).payloadBytesAfter(memory.watermark());
     }
 
-    /** The place behind the last event, and behind the loss that an earlier process has recorded there. */
-    private Position lossStart(Position last, Position next) {
-        Position known =
-                losses.isEmpty() ? last : losses.get(losses.size() - 1).gap.to();
-        return Position.min(Position.max(last, known), next.previous());
+    /** The event for an entry that follows {@code id} and {@code ordinal}. It carries the void ordinals in between. */
+    private static Event event(Entry entry, Position id, long ordinal) {
+        if (!entry.id().isAfter(id) || entry.ordinal() <= ordinal) {
+            throw new IllegalArgumentException(
+                    "entry " + entry.id() + " #" + entry.ordinal() + " can't follow " + id + " #" + ordinal);
+        }
+        EventExtras extras = entry.ordinal() == ordinal + 1
+                ? null
+                : new EventExtras(null, List.of(new OrdinalRange(ordinal + 1, entry.ordinal() - 1)));
+        return new Event(
+                entry.id(),
+                entry.id(),
+                entry.ordinal(),
+                Event.NO_TIME,
+                false,
+                ContentType.JSON,
+                extras,
+                entry.payload());
     }
 
     /** See {@link dev.tidemark.stream.TakeIn#foldSoon}. */
@@ -153,22 +165,22 @@ public final class AdoptedStripe extends StripeOwner {
         }
     }
 
-    private void show(List<Loss> present) {
+    private void show(List<Held> present) {
         losses = List.copyOf(present);
-        context.published.lostInMemory = losses.stream().map(Loss::gap).toList();
+        context.published.losses = losses.stream().map(Held::loss).toList();
     }
 
     /** Forgets the losses that lie below memory. The archive tells of them. */
     private void forgetLosses() {
         Position floor = stream.snapshot(0).floor();
         long nowNs = loop.clock.monotonicNs();
-        List<Loss> left = new ArrayList<>();
-        for (Loss loss : losses) {
-            boolean released = loss.gap.within(floor, Position.MAX).isEmpty();
-            if (!released || loss.releasedNs == 0) {
-                left.add(released ? new Loss(loss.gap, nowNs) : loss);
-            } else if (nowNs - loss.releasedNs < READERS_NS) {
-                left.add(loss);
+        List<Held> left = new ArrayList<>();
+        for (Held held : losses) {
+            boolean released = held.loss.gap().to().isBefore(floor);
+            if (!released || held.releasedNs == 0) {
+                left.add(released ? new Held(held.loss, nowNs) : held);
+            } else if (nowNs - held.releasedNs < READERS_NS) {
+                left.add(held);
             }
         }
         if (!left.equals(losses)) {

@@ -66,6 +66,11 @@ public final class StripeFrontier {
         reached(event.entry());
     }
 
+    /** Moves the frontier of an adopted stream to the end of a loss. */
+    void pass(Position lostThrough) {
+        frontier = Position.max(frontier, lostThrough);
+    }
+
     /** Notes an acknowledged entry of the stream, if that is the newest. */
     private void reached(Position entry) {
         if (entry.isAfter(newest)) {

@@ -43,6 +43,9 @@ public final class StripeMemory {
     private @Nullable AcceptanceWindow window;
 
     private Position watermark = Position.ZERO;
+    /** End of the newest loss in an adopted stream. */
+    private Position lostThrough = Position.ZERO;
+
     /** Highest acknowledged ordinal. */
     private long lastOrdinal;
     /** The archive accounts for all ordinals up to this one. */
@@ -194,6 +197,13 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
     }
 
+    /** Takes a loss of an adopted stream. Readers pass its end also if no event follows. */
+    void storeLoss(Position through, long ordinal) {
+        lostThrough = Position.max(lostThrough, through);
+        lastOrdinal = Math.max(lastOrdinal, ordinal);
+        frontier().pass(through);
+    }
+
     private void store(Event event) {
         if (window == null) {
             addFinal(event);
@@ -232,6 +242,7 @@ public final class StripeMemory {
                         frontier().tail(),
                         frontier().position(),
                         Math.max(lastOrdinal, context.published.passedOver),
+                        lostThrough,
                         true));
     }
 

@@ -142,7 +142,9 @@ public final class StripeOpening {
 
     /** The ordinal of the newest entry in Redis; 0 if there is none, if that isn't ours, or if nothing depends on it. */
     private Future<Long> newestOrdinal(LiveLogState there) {
-        boolean matters = context.stream.stripes() > 1 || acknowledged.ordinal() > archived.lastOrdinal();
+        boolean matters = context.stream.stripes() > 1
+                || archived.lastOrdinal() > archived.endOrdinal()
+                || acknowledged.ordinal() > archived.lastOrdinal();
         return !matters || there.last().equals(Position.ZERO)
                 ? Future.succeededFuture(0L)
                 : appender.rangeReverse(context.stripe, Position.MAX, Position.ZERO, 1)
@@ -161,6 +163,10 @@ public final class StripeOpening {
         Position through = lacksAcknowledged ? acknowledged.entry() : Position.ZERO;
         if (!reservation.isAllFolded() && hasLess(there, newestOrdinal)) {
             through = Position.max(through, EventId.lastBefore(reservation.startMs()));
+        }
+        if (archived.lastOrdinal() > Math.max(archived.endOrdinal(), newestOrdinal)) {
+            // Files of the archive were lost, and the live log doesn't have their newest event either.
+            through = Position.max(through, archived.once());
         }
         through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs()));
         if (!Mint.isFence(there.lastGenerated())) {

@@ -1,6 +1,7 @@
 package dev.tidemark.livelog.source;
 
 import dev.tidemark.livelog.LiveLogException;
+import java.util.regex.Pattern;
 
 /**
  * The rights that a source's user needs, as the command that gives them. An error about a missing right shows it.
@@ -14,6 +15,10 @@ record AccessRights(String user, String version, boolean selects) {
     private static final String TRIM =
             " +xpending +xtrim +eval +evalsha +script|load +xgroup|create +xgroup|setid +xgroup|destroy";
     private static final String FIND = " +scan +type";
+
+    /** Redis's words for a missing right. Inside a script they differ from version to version. */
+    private static final Pattern REFUSAL =
+            Pattern.compile("NOPERM|ACL failure in script|The user executing the script can't");
 
     /** Things that need rights. */
     enum Use {
@@ -33,7 +38,7 @@ record AccessRights(String user, String version, boolean selects) {
     /** Says what is missing if an error is about rights; all other errors stay as they are. */
     Throwable explained(Throwable error, String keys, Use use) {
         return error instanceof LiveLogException refused
-                        && String.valueOf(refused.getMessage()).contains("NOPERM")
+                        && REFUSAL.matcher(String.valueOf(refused.getMessage())).find()
                 ? new LiveLogException(
                         refused.kind(), refused.getMessage() + "; allowed would be: " + command(keys, use), refused)
                 : error;

@@ -93,11 +93,24 @@ final class RedisSource implements SourceLink {
                 .arg("-")
                 .arg("COUNT")
                 .arg(1);
-        List<Request> questions = List.of(
-                Request.cmd(Command.XINFO).arg("STREAM").arg(key),
-                range(key, from, count),
-                older,
-                Request.cmd(Command.XINFO).arg("GROUPS").arg(key));
+        return ask(
+                key,
+                from,
+                count,
+                List.of(older, Request.cmd(Command.XINFO).arg("GROUPS").arg(key)));
+    }
+
+    @Override
+    public Future<@Nullable SourceKey> glance(String key, Position anchor, int count) {
+        return ask(key, anchor, count, List.of());
+    }
+
+    /** Asks for the counters of a key, its entries and more, in one step. */
+    private Future<@Nullable SourceKey> ask(String key, Position from, int count, List<Request> more) {
+        List<Request> questions = Stream.concat(
+                        Stream.of(Request.cmd(Command.XINFO).arg("STREAM").arg(key), range(key, from, count)),
+                        more.stream())
+                .toList();
         RedisLink link = link(key);
         Future<?> begun = link.send(Request.cmd(Command.MULTI));
         List<Future<@Nullable Response>> queued =

@@ -41,13 +41,14 @@ final class SourceAnswers {
     }
 
     /**
-     * Reads the answers to one full poll.
+     * Reads the answers to one poll.
      *
-     * @param answers those to {@code XINFO STREAM}, the range, the older entry, and {@code XINFO GROUPS}
+     * @param answers those to {@code XINFO STREAM} and the range; in a full poll also the older entry and {@code XINFO GROUPS}
      */
     static SourceKey key(Response answers, int asked) {
         Response info = list(answers.get(0));
-        SourceKey.Page older = page(answers.get(2), 1);
+        boolean isFull = answers.size() > 2;
+        SourceKey.Page older = page(isFull ? answers.get(2) : null, 1);
         return new SourceKey(
                 number(info, "length"),
                 position(info.get("last-generated-id")),
@@ -55,7 +56,7 @@ final class SourceAnswers {
                 info.containsKey("max-deleted-entry-id") ? position(info.get("max-deleted-entry-id")) : null,
                 page(answers.get(1), asked),
                 older.entries().isEmpty() ? null : older.entries().get(0),
-                groups(list(answers.get(3))));
+                isFull ? groups(list(answers.get(3))) : List.of());
     }
 
     private static List<SourceKey.Group> groups(Response answer) {

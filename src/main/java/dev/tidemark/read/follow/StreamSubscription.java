@@ -291,7 +291,7 @@ public final class StreamSubscription implements Subscription {
         } else if (writable) {
             List<Slice> events = feed.eventsAfter(snapshot, merge.cursor());
             if (events.isEmpty()) {
-                merge.pass(end).forEach(delivery::give);
+                delivery.give(events, merge.followTo(end), merge);
                 return;
             }
             delivery.give(events, merge.follow(events), merge);

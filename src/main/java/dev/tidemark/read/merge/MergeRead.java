@@ -122,14 +122,13 @@ public final class MergeRead implements PagedRead {
         if (snapshot.isOpen()) {
             Position end = Position.min(through, snapshot.end());
             // The range may end within a loss.
-            page.announce(source.stream().lostInMemory(given, end));
-            page.announce(pass(end));
+            page.announce(followTo(end));
         }
         return page.rising(MergePage.End.REACHED);
     }
 
     /** Moves the cursor to {@code to}, because all events up to there are given. Returns what the start found missing on the way. */
-    public List<Gap> pass(Position to) {
+    private List<Gap> pass(Position to) {
         List<Gap> gaps = source.lossAtStart(given, to);
         given = Position.max(given, to);
         position = Position.max(position, to);
@@ -164,7 +163,11 @@ public final class MergeRead implements PagedRead {
 
     /** Notes that the follower gets these events, which come next in memory. Returns the gaps before them. */
     public List<Gap> follow(List<Slice> slices) {
-        Position last = slices.get(slices.size() - 1).last();
+        return followTo(slices.get(slices.size() - 1).last());
+    }
+
+    /** Moves the cursor through memory to {@code last}, because all events up to there are given. Returns the gaps on the way. */
+    public List<Gap> followTo(Position last) {
         List<Gap> lost = source.stream().lostInMemory(given, last);
         List<Gap> atStart = pass(last);
         return lost.isEmpty() ? atStart : lost;
@@ -172,8 +175,8 @@ public final class MergeRead implements PagedRead {
 
     /** Skips everything between the reader's cursor and the tail of {@code snapshot}; returns the gap. */
     public Gap skipTo(StreamSnapshot snapshot) {
-        Gap gap = new Gap(given, snapshot.tail(), Gap.Reason.SKIPPED);
-        position = snapshot.tail();
+        Gap gap = new Gap(given, Position.max(snapshot.tail(), snapshot.end()), Gap.Reason.SKIPPED);
+        position = gap.to();
         given = position;
         return gap;
     }

@@ -26,9 +26,10 @@ public final class RangeRead implements Reads.Scan {
     /** Greatest position that a cursor of this read may have. */
     private final Position cursorMax;
 
+    private final boolean descending;
     private final boolean empty;
 
-    /** False if the start couldn't see all events of the range, because a part was away. */
+    /** False if the start couldn't see all events of the range, because a part was away or not taken in yet. */
     private final boolean known;
 
     private long limit;
@@ -38,14 +39,15 @@ public final class RangeRead implements Reads.Scan {
             ReadPace pace,
             PagedRead read,
             Position cursorMax,
-            long limit,
+            ReadRequest request,
             boolean empty,
             boolean known) {
         this.source = source;
         this.pace = pace;
         this.read = read;
         this.cursorMax = cursorMax;
-        this.limit = limit;
+        limit = request.limit();
+        descending = request.descending();
         this.empty = empty;
         this.known = known;
     }
@@ -140,7 +142,8 @@ public final class RangeRead implements Reads.Scan {
                 && Position.min(range.through(), snapshot.tail()).isAfter(finalEnd);
         Position end = withProvisional ? snapshot.tail() : finalEnd;
         Position through = Position.min(range.through(), end);
-        boolean known = snapshot.isOpen() || !range.through().isAfter(finalEnd);
+        boolean known = (snapshot.isOpen() && !source.isCatchingUp())
+                || !range.through().isAfter(finalEnd);
         boolean earliest = range.start() == ReadRange.Start.EARLIEST;
         PagedRead read;
         Position cursorMax = Position.MAX;
@@ -162,7 +165,10 @@ public final class RangeRead implements Reads.Scan {
                 cursorMax = finalEnd;
             }
         }
-        return new RangeRead(source, pace, read, cursorMax, request.limit(), range.isEmpty(), known);
+        if (through.isBefore(finalEnd)) {
+            read = OverhangingLosses.around(source, read, range.after(), through, request.descending());
+        }
+        return new RangeRead(source, pace, read, cursorMax, request, range.isEmpty(), known);
     }
 
     /** False if the ids of an adopted stream are no times. */
@@ -192,7 +198,7 @@ public final class RangeRead implements Reads.Scan {
 
     /** Marks a page that borders on the part which the start couldn't see. That is the last page of a rising read. */
     private MergePage unproven(MergePage page) {
-        if (read instanceof LiveViewRead.Falling) {
+        if (descending) {
             return new MergePage(page.events(), page.gaps(), page.end(), false);
         }
         return page.end() == MergePage.End.MORE

@@ -53,7 +53,12 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
         }
         return time == null
                 ? new ReadRange(ReaderPlace.at(Position.ZERO), through, Start.EARLIEST)
-                : new ReadRange(ReaderPlace.at(time), through, Start.TIME);
+                : new ReadRange(
+                        cursor == null
+                                ? ReaderPlace.at(time)
+                                : ReaderPlace.at(cursor).moved(time),
+                        through,
+                        Start.TIME);
     }
 
     private static @Nullable Cursor parse(String parameter, @Nullable String text, Generation generation) {

@@ -38,6 +38,7 @@ public class StreamSource {
     private final Workers farWorkers;
 
     private @Nullable ReadFigures figures;
+    private boolean catchingUp;
     private Clock clock = Clock.system();
     /** Time at which the request came; 0 if it has events already, or isn't timed. */
     private long requestedNs;
@@ -63,6 +64,15 @@ public class StreamSource {
             clock = timer;
             requestedNs = timer.monotonicNs();
         }
+    }
+
+    /** Notes that the key of this adopted stream has entries which weren't taken in yet. A range that goes up to them isn't complete. */
+    public void catchesUp() {
+        catchingUp = true;
+    }
+
+    boolean isCatchingUp() {
+        return catchingUp;
     }
 
     /** Notes that the reader gets events from there. */

@@ -83,9 +83,13 @@ public final class TailRead {
         boolean whole = complete
                 && joins
                 && (loss == null || isAbove(loss.through(), events, n))
-                && (events.isEmpty()
+                && (n == 0
                         || source.stream()
-                                .lostInMemory(events.get(0).first(), Position.MAX)
+                                .lostInMemory(
+                                        missing > 0
+                                                ? Position.ZERO
+                                                : events.get(0).first(),
+                                        Position.MAX)
                                 .isEmpty());
         if (missing == 0 || holdsAll(source, cut)) {
             return Future.succeededFuture(fitted(source, events, whole, cursor, bytesMax));

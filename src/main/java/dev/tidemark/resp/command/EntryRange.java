@@ -135,14 +135,14 @@ final class EntryRange {
         return !rules.passesGaps && !page.gaps().isEmpty();
     }
 
-    /** The events of a page before its first gap. */
+    /** The events of a page before its first gap, and those within that gap. A client that goes on behind the gap would miss them. */
     private List<Slice> upToGap(ReadPage page) {
         if (!meetsGap(page)) {
             return page.events();
         }
         Gap gap = page.gaps().get(0);
         List<Slice> before =
-                range.descending() ? Slice.after(page.events(), gap.to()) : Slice.through(page.events(), gap.from());
+                range.descending() ? Slice.after(page.events(), gap.from()) : Slice.through(page.events(), gap.to());
         if (count == 0 && before.isEmpty()) {
             throw new ErrorReply(
                     range.descending()

@@ -1,0 +1,141 @@
+package dev.tidemark.adopt;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.TakeIn;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts on disk what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, and a loss that no entry follows.
+ * Polls wait for neither. The note changes once between two folds, not with each entry. Belongs to the event loop of the source.
+ */
+final class Notes {
+    private static final Logger LOG = LoggerFactory.getLogger(Notes.class);
+
+    /** Time until a loss is archived, and until a failed write is tried again. A key may lose entries with each poll. */
+    private static final long DELAY_MS = 1_000;
+
+    private final TakeIn takeIn;
+    private final EventLoop loop;
+    private final LiveStream stream;
+
+    /** The note on disk; null if there is none. */
+    private @Nullable KeyNote stored;
+
+    private Progress progress = Progress.NONE;
+    private long began;
+
+    /** The archive accounts for everything up to here. */
+    private Position archived;
+
+    /** The end of the newest loss. */
+    private Position lostThrough = Position.ZERO;
+
+    /** The start of the part in which entries may have been deleted, and its end once they are counted. Noted until that is archived. */
+    private @Nullable Position uncountedAfter;
+
+    private Position countedAt = Position.ZERO;
+    private boolean begun;
+    private boolean writing;
+    private boolean archiving;
+    private boolean ended;
+
+    Notes(TakeIn takeIn, EventLoop loop, LiveStream stream, Position archived, @Nullable KeyNote stored) {
+        this.takeIn = takeIn;
+        this.loop = loop;
+        this.stream = stream;
+        this.archived = archived;
+        this.stored = stored;
+        began = stored == null ? 0 : stored.began();
+    }
+
+    /** Notes that the stream begins behind this ordinal. */
+    void begins(long ordinal) {
+        began = ordinal;
+    }
+
+    /** Notes what the stream has taken in by now. */
+    void taken(Handover handover) {
+        Progress now = handover.progress;
+        // The events within a loss may be archived before it, and then the next process has to find it again.
+        Position open = now.uncountedAfter() == null ? handover.amongEventsAfter() : now.uncountedAfter();
+        if (open != null || progress.uncountedAfter() != null) {
+            uncountedAfter = uncountedAfter == null ? open : uncountedAfter;
+            countedAt = now.uncountedAfter() == null ? now.reached() : Position.MAX;
+        }
+        begun = true;
+        progress = now;
+        lostThrough = handover.endsWithLoss() ? now.reached() : lostThrough;
+        write();
+        archiveLoss();
+    }
+
+    void archived(Position through) {
+        archived = Position.max(archived, through);
+        uncountedAfter = countedAt.isAfter(archived) ? uncountedAfter : null;
+        write();
+    }
+
+    /** Ends all writing, because the stream is deleted or renamed. */
+    void end() {
+        ended = true;
+    }
+
+    private boolean isOutdated() {
+        KeyNote there = stored;
+        if (there == null || there.began() != began || !Objects.equals(there.uncountedAfter(), uncountedAfter)) {
+            return true;
+        }
+        // One entry that isn't archived is proof enough of a loss.
+        Position enough = Position.max(archived.next(), lostThrough);
+        return there.owed().isBefore(enough) && !progress.owed().isBefore(enough);
+    }
+
+    private void write() {
+        if (!begun || writing || ended || !isOutdated()) {
+            return;
+        }
+        writing = true;
+        KeyNote note = new KeyNote(began, progress.owed(), uncountedAfter);
+        takeIn.note(stream, note).onComplete(written -> {
+            if (written.succeeded()) {
+                stored = note;
+                writeAgain();
+            } else {
+                LOG.debug("the note of {} can't be written now", stream.name(), written.cause());
+                loop.schedule(DELAY_MS, this::writeAgain);
+            }
+        });
+    }
+
+    private void writeAgain() {
+        writing = false;
+        write();
+    }
+
+    private void archiveLoss() {
+        if (archiving || ended || !lostThrough.isAfter(archived)) {
+            return;
+        }
+        archiving = true;
+        loop.schedule(DELAY_MS, () -> {
+            if (ended || !lostThrough.isAfter(archived)) {
+                archiving = false;
+                return;
+            }
+            Position through = lostThrough;
+            takeIn.foldAll(stream).onComplete(folded -> {
+                archiving = false;
+                if (folded.succeeded()) {
+                    archived(through);
+                }
+                archiveLoss();
+            });
+        });
+    }
+}

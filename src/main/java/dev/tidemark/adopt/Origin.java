@@ -1,0 +1,40 @@
+package dev.tidemark.adopt;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.SourceKey;
+import org.jspecify.annotations.Nullable;
+
+/** The way in which a key came to be adopted. It tells whether entries that are gone at the first look are lost. */
+enum Origin {
+    /** Somebody named the key. The stream begins with the first look. */
+    NAMED,
+    /** A rule matches the key. If the stream is of an earlier process, this counts as {@link #FOUND}, else as {@link #NAMED}. */
+    MATCHING,
+    /** A rule found a key that was there before. The stream begins with the first look, but the key must not be gone by then. */
+    FOUND,
+    /** A rule was told of a new key. The stream begins with the key's first entry. */
+    CREATED;
+
+    /** True if a rule saw a stream under the key. */
+    boolean sawKey(boolean inherited) {
+        return this == MATCHING ? inherited : this != NAMED;
+    }
+
+    /** The place of a stream of this process before its first look. */
+    Place start() {
+        return this == CREATED ? Place.ANEW : Place.START;
+    }
+
+    /**
+     * The place of a stream whose beginning an earlier process didn't note. Entries that are gone may be lost, unless the key is empty and
+     * has been unchanged since the adoption.
+     */
+    static Place unnoted(@Nullable SourceKey key, long createdMs) {
+        if (key == null || key.added() <= key.length()) {
+            return Place.START;
+        }
+        Position last = key.last();
+        boolean unchanged = key.length() == 0 && last.hasTime() && last.ms() < createdMs;
+        return unchanged ? Place.START : new Place(null, 0, 1, false, true, true);
+    }
+}

@@ -1,0 +1,50 @@
+package dev.tidemark.cli.events;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The parts of an export that tell of the original stream, and that no other stream can store.
+ *
+ * <pre>
+ * {"redis_id":"5-1","data":{"n":"1"}}                            the id of an adopted event, as the envelope's first member
+ * {"gap":{"from":"5-1","to":"5-4","reason":"lost","events":3}}   missing events, on a line of their own
+ * </pre>
+ */
+final class ExportNotes {
+    static final String REDIS_ID = "redis_id";
+
+    private static final String GAP = "{\"gap\":";
+    private static final Pattern WITH_REDIS_ID = Pattern.compile("\\{\"" + REDIS_ID + "\":\"\\d+-\\d+\",");
+
+    /** Enough bytes for the member with the longest id. */
+    private static final int START_BYTES = 64;
+
+    private ExportNotes() {}
+
+    /** The line for a gap, without its end. */
+    static String gap(byte[] json) {
+        return GAP + new String(json, StandardCharsets.UTF_8) + "}";
+    }
+
+    static boolean isGap(byte[] line) {
+        return start(line).startsWith(GAP + "{");
+    }
+
+    /** The envelope as the server takes it. */
+    static byte[] withoutRedisId(byte[] line) {
+        Matcher member = WITH_REDIS_ID.matcher(start(line));
+        if (!member.lookingAt()) {
+            return line;
+        }
+        byte[] rest = Arrays.copyOfRange(line, member.end() - 1, line.length);
+        rest[0] = '{';
+        return rest;
+    }
+
+    private static String start(byte[] line) {
+        return new String(line, 0, Math.min(line.length, START_BYTES), StandardCharsets.ISO_8859_1);
+    }
+}

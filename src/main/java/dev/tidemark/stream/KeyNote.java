@@ -1,0 +1,23 @@
+package dev.tidemark.stream;
+
+import dev.tidemark.event.id.Position;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The facts about an adopted key that the next process needs, and that the archive doesn't tell.
+ *
+ * @param began the ordinal before the stream's first entry: Redis's counter when the stream began, without the entries that were there
+ * @param owed id of an entry that the key had; if the archive ends before it and Redis lacks it, it is lost
+ * @param uncountedAfter entries above this position may have been deleted, and weren't counted yet; null if all were counted
+ */
+public record KeyNote(long began, Position owed, @Nullable Position uncountedAfter) {
+    /** Keeps the note of each stream on disk. Any thread. */
+    public interface Store {
+        /** Null if the stream has no note that can be read. */
+        Future<@Nullable KeyNote> note(LiveStream stream);
+
+        /** Replaces the note. It outlasts a kill, but maybe not a power loss. */
+        Future<Void> note(LiveStream stream, KeyNote note);
+    }
+}

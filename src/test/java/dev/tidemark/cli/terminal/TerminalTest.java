@@ -1,0 +1,34 @@
+package dev.tidemark.cli.terminal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import org.junit.jupiter.api.Test;
+
+class TerminalTest {
+    private static final String HOSTILE = "{\"a\":\"\u009b2J\u001b[31m\r\u00e4\"}\n";
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    private String printed(boolean isTerminal) {
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, err, false, isTerminal, false);
+        terminal.print(HOSTILE.getBytes(UTF_8));
+        terminal.note(HOSTILE);
+        terminal.flush();
+        return out.toString(UTF_8);
+    }
+
+    @Test
+    void aTerminalGetsNoControlCharacters() {
+        assertEquals("{\"a\":\"\\u009b2J\\u001b[31m\\u000d\u00e4\"}\n", printed(true));
+        assertEquals("tidemark: {\"a\":\"?2J [31m \u00e4\"} \n", err.toString(UTF_8));
+    }
+
+    @Test
+    void aPipeGetsTheExactBytes() {
+        assertEquals(HOSTILE, printed(false));
+    }
+}
