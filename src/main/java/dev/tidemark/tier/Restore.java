@@ -147,6 +147,7 @@ public final class Restore {
         List<Backed> streams =
                 all.stream().filter(stream -> !written.contains(stream)).toList();
         forgetAllBut(new HashSet<>(all));
+        Disk.createDirectories(root);
         removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
         ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);

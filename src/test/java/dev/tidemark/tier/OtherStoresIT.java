@@ -45,13 +45,14 @@ class OtherStoresIT extends TierStoreContract {
                         "tidemark.store is '" + store + "'; allowed are seaweedfs and rclone");
         };
         Path log = Path.of("target", store + ".log");
-        process = new ProcessBuilder(command)
-                .directory(files.toFile())
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(S3Server.LOGIN);
+        process = builder.directory(files.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
         Awaitility.await(store + ", whose log is " + log)
-                .atMost(Duration.ofSeconds(120))
+                .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(500))
                 .failFast(() -> !process.isAlive())
                 .ignoreExceptions()
@@ -78,6 +79,7 @@ class OtherStoresIT extends TierStoreContract {
         return command;
     }
 
+    /** The store of rclone checks no login. SeaweedFS refuses this request, and makes the bucket for the first object. */
     private static void makeBucket() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(endpoint + "/events"))
                 .version(HttpClient.Version.HTTP_1_1)
