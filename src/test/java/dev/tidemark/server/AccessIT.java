@@ -187,13 +187,17 @@ class AccessIT {
         Path renewed = Files.createDirectory(dir.resolve("renewed"));
         SelfSigned.certificate(renewed, "second");
         SelfSigned.replace(dir, "cert.pem", Files.readString(renewed.resolve("cert.pem")));
-        Awaitility.await().until(() -> server.log().toString().contains("the key belongs to another certificate"));
+        String kept = "the key belongs to another certificate; the old certificate stays in force";
+        Awaitility.await()
+                .until(() -> call("GET", "/health/ready", admin).body().contains(kept));
         assertEquals("CN=first", subject());
         SelfSigned.replace(dir, "key.pem", Files.readString(renewed.resolve("key.pem")));
         Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> subject().equals("CN=second"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(10))
                 .until(() -> respSubject().equals("CN=second"));
+        Awaitility.await()
+                .until(() -> !call("GET", "/health/ready", admin).body().contains(kept));
         assertEquals(201, append("orders/1", writer));
         String next = old.next();
         while (!next.contains("\"type\":\"event\"")) {

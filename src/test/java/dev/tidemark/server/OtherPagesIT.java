@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.http.RawClient;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What pages of other sites get to see: nothing, unless the configuration names them. */
 @Tag("R51")
@@ -110,6 +113,44 @@ class OtherPagesIT {
         assertEquals("Origin", allowed.header("vary"));
     }
 
+    private static RawClient.Answer image(String type, String headers) throws IOException {
+        String id = SERVER.api().append("images", type, new byte[] {'1'}).json().getString("first");
+        return ask("GET /v1/streams/images/events/" + id, "localhost:" + port(), headers);
+    }
+
+    @Test
+    void anImageEventWorksInAnImgOfThoseNamedAndNothingElseDoes() throws IOException {
+        String img = "Sec-Fetch-Dest: image\r\nSec-Fetch-Site: cross-site\r\n";
+        String page = "Referer: " + ALLOWED + "/gallery?of=1\r\n";
+        for (String headers : List.of(
+                img + page,
+                img + "Origin: " + ALLOWED + "\r\n",
+                "Accept: image/avif,*/*\r\n" + page,
+                "Sec-Fetch-Dest: image\r\nSec-Fetch-Site: same-origin\r\n")) {
+            RawClient.Answer shown = image("image/png", headers);
+            assertEquals(200, shown.status(), headers);
+            assertEquals("cross-origin", shown.header("cross-origin-resource-policy"), headers);
+            for (String type : List.of("image/svg+xml", "IMAGE/SVG+XML; a=b", "text/html")) {
+                assertEquals(403, image(type, headers).status(), type);
+            }
+        }
+        assertEquals(403, image("image/png", img).status());
+        assertEquals(
+                403, image("image/png", img.replace("image", "script") + page).status());
+        assertEquals(
+                403,
+                ask("GET /v1/streams/images/events", "localhost:" + port(), img + page)
+                        .status());
+        for (String origin : foreign()) {
+            String referer = "Referer: " + origin + "/\r\n";
+            assertEquals(403, image("image/png", img + referer).status(), origin);
+            assertEquals(
+                    "same-origin",
+                    image("image/png", "Accept: image/*\r\n" + referer).header("cross-origin-resource-policy"),
+                    origin);
+        }
+    }
+
     @Test
     void preflightsAreAnsweredForThoseNamedOnly() throws IOException {
         String asks = "Access-Control-Request-Method: POST\r\nAccess-Control-Request-Headers: content-type\r\n";
@@ -122,6 +163,24 @@ class OtherPagesIT {
             RawClient.Answer refused = ask("OPTIONS /v1/streams/s/events", host, "Origin: " + origin + "\r\n" + asks);
             assertEquals(403, refused.status(), origin);
             assertEquals("", refused.header("access-control-allow-origin"));
+        }
+    }
+
+    @Test
+    void ourOwnClientPassesWithAHostNameThatHasAnUnderscore(@TempDir Path dir) throws Exception {
+        Path hosts = Files.writeString(dir.resolve("hosts"), "127.0.0.1 my_server\n");
+        assertEquals(201, SERVER.api().append("named", List.of("4711")).status());
+        try (LineProgram tail = new LineProgram(
+                ServerProcess.java(),
+                "-Djdk.net.hosts.file=" + hosts,
+                "-jar",
+                ServerProcess.jar(),
+                "tail",
+                "named",
+                "--url",
+                "http://my_server:" + port())) {
+            tail.awaitEnd();
+            assertTrue(tail.lines().toString().contains("\"data\":4711"), tail.lines()::toString);
         }
     }
 
