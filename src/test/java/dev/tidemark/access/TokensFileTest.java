@@ -66,7 +66,9 @@ class TokensFileTest {
             List<String> filler = List.of("", "  ", "# a: b", "\t# c");
             StringBuilder file = new StringBuilder();
             List<Tokens.Entry> entries = new ArrayList<>();
+            List<String> written = new ArrayList<>();
             for (String name : List.of("a", "b", "c")) {
+                int from = file.length();
                 List<String> prefixes = IntStream.range(0, 1 + random.nextInt(linesMax))
                         .mapToObj(i -> "p" + i)
                         .toList();
@@ -74,11 +76,15 @@ class TokensFileTest {
                         name, Tokens.hash(name), new Rights(prefixes, List.of(), false, false), Tokens.NEVER));
                 file.append(name + ":" + end + "  sha256: '" + Tokens.hash(name) + "'" + end + "  read:" + end);
                 prefixes.forEach(prefix -> file.append(filler.get(random.nextInt(3)) + end + "  - " + prefix + end));
+                written.add(file.substring(from));
                 file.append((filler.get(random.nextInt(4)) + end).repeat(random.nextInt(linesMax)));
             }
             assertEquals(entries, Tokens.parse(file.toString()), "seed " + seed);
-            String revoked = entries.remove(random.nextInt(3)).name();
-            assertEquals(entries, Tokens.parse(Tokens.without(file.toString(), revoked)), "seed " + seed);
+            int revoked = random.nextInt(3);
+            assertEquals(
+                    file.toString().replace(written.get(revoked), ""),
+                    Tokens.without(file.toString(), entries.get(revoked).name()),
+                    "seed " + seed);
         }
     }
 
