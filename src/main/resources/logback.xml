@@ -6,7 +6,7 @@
     <encoder>
       <charset>UTF-8</charset>
       <!-- One line each, whatever a message holds; a stack trace follows where the code logs one. -->
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %replace(%msg){'[\r\n]+', ' '}%n%ex</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}: %replace(%msg){'[\x00-\x1f\x7f-\x9f]+', ' '}%n%ex</pattern>
     </encoder>
   </appender>
   <logger name="net.openhft" level="WARN"/>

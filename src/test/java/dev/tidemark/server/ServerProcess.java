@@ -90,6 +90,8 @@ public final class ServerProcess implements AutoCloseable {
         command.add(java());
         command.addAll(SharedClasses.use());
         command.add("-Xmx512m");
+        // Most of these servers end before the work of the second compiler pays.
+        command.add("-XX:TieredStopAtLevel=1");
         command.add("-jar");
         command.add(jar());
         command.addAll(List.of("serve", "--port", "0", "--data", data.toString()));

@@ -1,0 +1,17 @@
+package dev.tidemark.release;
+
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.server.ServerProcess;
+
+/** This build refuses the next format, and says so. */
+class NewerFormatIT extends NewerFormatContract {
+    @Override
+    String jar() {
+        return ServerProcess.jar();
+    }
+
+    @Override
+    String reason(String place) {
+        return "has format " + (StoredFormat.NEWEST + 1) + ", and this version of Tidemark reads";
+    }
+}
