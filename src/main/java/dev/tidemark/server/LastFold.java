@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
@@ -89,12 +90,15 @@ final class LastFold {
                 .liveLog()
                 .state(stream.id(), stream.stripes())
                 .compose(live -> vertx.executeBlocking(
-                        () -> live.last()
-                                        .isAfter(
-                                                parts.store.archive(stream.id()).watermark())
-                                || !tier.stop.hasAllAcknowledged(stream),
-                        false))
+                        () -> differs(stream, live) || !tier.stop.hasAllAcknowledged(stream), false))
                 .compose(left -> left ? fold(stream).mapEmpty() : Future.succeededFuture());
+    }
+
+    /** True if Redis has more than the archive, or shows a loss. The opening of the stream finds out which. */
+    private boolean differs(LiveStream stream, LiveLogState live) {
+        int order =
+                live.lastGenerated().compareTo(parts.store.archive(stream.id()).watermark());
+        return order > 0 || (order < 0 && !parts.found.ids().isAllFolded());
     }
 
     private Future<Void> quiet(long untilNs) {

@@ -193,7 +193,17 @@ final class Lifecycle implements Service {
             return Future.succeededFuture();
         }
         running.streams.view().forEach(running.keepers::endWindow);
-        return rescue();
+        return rescue().compose(uploaded -> {
+            Assembly.Found found = running.found;
+            IdReservation.Stop stop = found.ids().handOver(running.streams.view());
+            String reservation = found.data()
+                    .reservation()
+                    .format(stopped(found.ids(), stop, found.live().facts().runId()));
+            return Objects.requireNonNull(running.tier)
+                    .stop
+                    .leaveMark(reservation)
+                    .mapEmpty();
+        });
     }
 
     private Future<Void> rescue() {
@@ -305,9 +315,9 @@ final class Lifecycle implements Service {
         boolean hadStreams = configuration.textOrNull(ConfigurationKey.TIER_URL) != null
                 && !listing.streams().isEmpty();
         // Owners claim Redis first, and the tier then.
-        boolean claimIsLost = doubted
-                || (tierOwner != null
-                        && tierOwner.newestShardEpoch() > live.liveLog().claimBefore());
+        boolean claimIsLost = tierOwner != null
+                && !shardData().isWhole()
+                && (doubted || tierOwner.newestShardEpoch() > live.liveLog().claimBefore());
         Predecessor before = Predecessor.of(file, acknowledged, archived, hadStreams, claimIsLost, live.facts(), clock);
         String redis = live.facts().runId();
         CallerContext callers = CallerContext.of(vertx);

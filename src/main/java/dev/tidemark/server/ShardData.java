@@ -10,6 +10,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.ShardRecords;
+import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
@@ -38,6 +39,8 @@ final class ShardData {
 
     /** Made on a worker, and used by one at a time. */
     private volatile @Nullable Restore restore;
+
+    private volatile boolean whole;
 
     ShardData(Vertx vertx, Configuration configuration) {
         this.vertx = vertx;
@@ -106,9 +109,19 @@ final class ShardData {
                     ShardRecords records = new ShardRecords(known.result());
                     copy(data, owner.result(), records::present);
                     addRest(data.archive(), records);
-                    data.reservation().restore(reserved.result());
+                    StopMark mark = owner.result().newestMark();
+                    whole = mark != null && Objects.requireNonNull(restore).hasAllOf(mark);
+                    data.reservation().restore(whole ? "" : reserved.result());
+                    if (mark != null && whole) {
+                        data.reservation().inherit(mark.reservation());
+                    }
                     return owner.result();
                 }));
+    }
+
+    /** True if the last owner has left all its events in the tier, so that a loss in Redis costs none. After {@link #fill}. */
+    boolean isWhole() {
+        return whole;
     }
 
     /**

@@ -14,11 +14,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The tier's part in the stop of a single server: copies the rest, names what is left, and leaves a {@link StopMark} if nothing is. */
+/** The tier's part in the stop of a server: copies the rest, names what is left, and leaves a {@link StopMark} if nothing is. */
 final class TierStop {
     private static final Logger LOG = LoggerFactory.getLogger(TierStop.class);
     /** Pause between uploads while the last folds go on. */
@@ -107,34 +108,49 @@ final class TierStop {
         return parts.found.ids().acknowledged().of(stripe).ordinal();
     }
 
-    /** Leaves the mark, if the tier has everything. Called when keepers and folds have ended, and the reservation is written. Never fails. */
+    /**
+     * Leaves the mark of a single server, if the tier has everything. Called when keepers and folds have ended, and the reservation is written.
+     * Never fails.
+     */
     Future<?> leaveMark() {
-        if (!copied) {
-            return Future.succeededFuture();
-        }
-        Future<?> left = TierParts.onWorker(vertx, this::mark)
+        ReservationFile file = parts.found.data().reservation();
+        return !copied
+                ? Future.succeededFuture()
+                : bounded(() -> {
+                    ReservationFile.Reservation reservation = file.read();
+                    return reservation != null && reservation.clean() && mark(file.text());
+                });
+    }
+
+    /**
+     * Leaves the mark of a shard whose Redis has come back older, after the last uploads. Every stream must be open: a closed one may have had
+     * events of an earlier owner in Redis. Never fails.
+     */
+    Future<?> leaveMark(String reservation) {
+        boolean allKnown = parts.streams.view().stream()
+                .allMatch(stream -> stream.snapshot().isOpen() && !stream.hasLossAtEnd());
+        return allKnown ? bounded(() -> mark(reservation)) : Future.succeededFuture();
+    }
+
+    private Future<?> bounded(Callable<Boolean> marking) {
+        Future<?> left = TierParts.onWorker(vertx, marking)
                 .onFailure(failure -> LOG.warn("the tier can't be told of the stop: {}", failure.getMessage()));
         return Future.any(left.otherwiseEmpty(), vertx.timer(MARK_MS));
     }
 
-    private boolean mark() throws IOException {
-        ReservationFile file = parts.found.data().reservation();
-        ReservationFile.Reservation reservation = file.read();
-        if (reservation == null || !reservation.clean()) {
-            return false;
-        }
+    private boolean mark(String reservation) throws IOException {
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         for (LiveStream stream : parts.streams.view()) {
             ArchiveCount count = count(stream);
             if (!upload.has(stream.id(), count.watermark()) || !hasAllAcknowledged(stream)) {
                 LOG.info(
-                        "the tier lacks events of stream {}: a start on a new data directory will announce a possible loss",
+                        "the tier lacks events of stream {}: a start from the tier will announce a possible loss",
                         stream.name());
                 return false;
             }
             ends.put(stream.id(), count);
         }
-        upload.leave(StopMark.of(ends, file.text()));
+        upload.leave(StopMark.of(ends, reservation));
         LOG.info("the tier has all events of {} streams", ends.size());
         return true;
     }

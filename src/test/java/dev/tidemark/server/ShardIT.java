@@ -650,6 +650,29 @@ class ShardIT {
         Host third = owner(3);
         assertEquals(List.of("1", "2"), third.payloads("orders"));
         assertEquals(List.of("1"), third.payloads("sorted"));
+        assertEquals(201, third.produce(1, "3").status());
+        assertEquals(List.of("1", "2", "3"), third.payloads("orders"));
+        for (String stream : List.of("orders", "sorted")) {
+            assertFalse(third.api.ndjson(Api.stream(stream) + "/events").text().contains("lost"), stream);
+        }
+    }
+
+    @Test
+    void anOwnerWhoseClaimIsLostDoesNotVouchForAStreamThatItNeverOpened() throws IOException {
+        Host first = owner(1);
+        assertEquals(201, first.archive("orders", "1").status());
+        Runnable older = copyOfRedis();
+        assertEquals(201, first.api.append("orders", List.of("2")).status());
+        await(first.shards.stop(0, true));
+        Host second = owner(2);
+        assertEquals(201, second.api.append("other", List.of("1")).status());
+        older.run();
+        Awaitility.await().until(() -> second.shards.isFenced(0));
+        await(second.shards.stop(0, false));
+
+        List<JsonObject> lines = owner(3).api.lines(Api.stream("orders") + "/events");
+        assertTrue(
+                lines.get(1).containsKey("data") || "lost".equals(lines.get(1).getString("reason")), lines::toString);
     }
 
     @Test
