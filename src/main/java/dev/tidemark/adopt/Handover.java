@@ -158,7 +158,7 @@ final class Handover {
 
     private Position lastCount() {
         Position uncounted = progress.uncountedAfter();
-        return uncounted == null ? reached : Position.min(uncounted, reached);
+        return uncounted == null ? reachedBefore : Position.min(uncounted, reachedBefore);
     }
 
     /** The position below the entries that the counter misses. */
@@ -170,8 +170,7 @@ final class Handover {
         Position owed = reached;
         @Nullable Position uncounted = null;
         if (key.page().full()) {
-            Position open = progress.uncountedAfter() == null ? reachedBefore : lastCount();
-            uncounted = key.hasDeletedAbove(open) ? open : null;
+            uncounted = key.hasDeletedAbove(lastCount()) ? lastCount() : null;
             owed = key.last().equals(key.deleted()) ? reached : key.last();
         }
         progress = new Progress(reached, ordinal, Position.max(owed, progress.owed()), uncounted);

@@ -59,6 +59,7 @@ public final class SimulatedSource {
     /** True if the present key has ids of the one before, or lower ones. */
     private boolean rewound;
 
+    private boolean everRewound;
     private int number;
 
     /** Ids that producers choose. */
@@ -185,8 +186,9 @@ public final class SimulatedSource {
      */
     private void deleteKey(ModelKey key) {
         boolean mayRepeat = !trimmed || isGrouped();
-        boolean lower = random.nextBoolean() && (mayRepeat || !rewound);
+        boolean lower = random.nextBoolean() && (mayRepeat || !everRewound);
         rewound = lower || (mayRepeat && random.nextBoolean());
+        everRewound |= rewound;
         lowest = lower ? Position.ZERO : rewound ? key.last.previous() : mayRepeat ? key.last : highest;
         redis.keys.remove(KEY);
         notes.accept("producers delete the key, and go on behind " + lowest);

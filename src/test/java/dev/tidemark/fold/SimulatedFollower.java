@@ -35,6 +35,10 @@ final class SimulatedFollower implements Subscriber {
     private final Consumer<String> notes;
     private final Map<String, Position> given = new HashMap<>();
     private final Ledger.Told told;
+
+    /** The events that were acknowledged before it connected. */
+    private List<String> owed = List.of();
+
     private String cursor = "earliest";
     private @Nullable Subscription subscription;
     private boolean writable = true;
@@ -63,6 +67,7 @@ final class SimulatedFollower implements Subscriber {
             SubscribeRequest request = new SubscribeRequest(cursor, -1, view, false, SubscribeRequest.Slow.ARCHIVE);
             notes.accept(this + " connects at " + Cursor.parseOrNull(cursor));
             told.resume(cursor);
+            owed = view == View.LIVE ? ledger.inIdOrder(Position.MAX) : List.of();
             subscription = reads.subscribe(stream, request, this);
         }
     }
@@ -127,6 +132,10 @@ final class SimulatedFollower implements Subscriber {
 
     @Override
     public void caughtUp(Cursor at) {
+        List<String> lacking = ledger.certain(owed).stream()
+                .filter(event -> !given.containsKey(event))
+                .toList();
+        ledger.watch(() -> assertEquals(List.of(), lacking, this + " has caught up, and lacks some"));
         cursor = at.toString();
     }
 

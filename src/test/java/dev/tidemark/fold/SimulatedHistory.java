@@ -47,6 +47,9 @@ final class SimulatedHistory {
     /** True if there was no key at the look with which the history began. */
     private boolean absentAtFirst;
 
+    /** The end of the newest loss. Readers may have passed it. */
+    private Position lostThrough = Position.ZERO;
+
     private boolean noted;
     private boolean unnoted;
 
@@ -90,7 +93,7 @@ final class SimulatedHistory {
      * those that readers have of lost memory, and nobody knows. So these readers begin again.
      */
     void killed(Position archivedThrough) {
-        boolean forgets = ledger.onlyArchived(archivedThrough);
+        boolean forgets = ledger.onlyArchived(archivedThrough) || lostThrough.isAfter(archivedThrough);
         if (forgets && source.isRewritten()) {
             readers = new SimulatedReaders(random, ledger, loop, stream, reads);
             followers.clear();
@@ -139,6 +142,7 @@ final class SimulatedHistory {
     void lost(List<TakeIn.Loss> losses) {
         for (TakeIn.Loss loss : losses) {
             notes.accept("lost " + loss);
+            lostThrough = loss.through();
             if (loss.after().isBefore(ledger.newest())) {
                 ledger.lostAmongEvents(new Gap(loss.after(), loss.through(), Gap.Reason.LOST));
                 lostAmongEvents = true;

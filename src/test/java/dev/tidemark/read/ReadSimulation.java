@@ -1,7 +1,9 @@
 package dev.tidemark.read;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Seeds;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -38,6 +40,10 @@ final class ReadSimulation {
     private final SeamRead seams = new SeamRead(stream -> FoldStatus.NONE, world);
     private final List<Runnable> checks = new ArrayList<>();
     private final List<Subscribed> subscribed = new ArrayList<>();
+
+    /** The next steps of readers that pause between two pages. */
+    private final List<Runnable> paused = new ArrayList<>();
+
     private final ReadPace pace;
     private final StreamFeeds feeds;
     int answers;
@@ -71,7 +77,7 @@ final class ReadSimulation {
             each.subscription.drained();
         }
         int left = 100_000;
-        while (world.step(random)) {
+        while (world.step(random) || goOn()) {
             if (left-- == 0) {
                 throw new AssertionError("it never comes to rest");
             }
@@ -107,9 +113,21 @@ final class ReadSimulation {
             tail();
         } else if (what < 90) {
             subscribe();
+        } else if (what < 93) {
+            goOn();
         } else {
             disturb();
         }
+    }
+
+    /** Lets one of the paused readers go on. False if there is none. */
+    @CanIgnoreReturnValue
+    private boolean goOn() {
+        if (paused.isEmpty()) {
+            return false;
+        }
+        paused.remove(random.nextInt(paused.size())).run();
+        return true;
     }
 
     private void append() {
@@ -214,12 +232,14 @@ final class ReadSimulation {
         }
 
         void next(Reads.Scan scan) {
-            scan.next(1 + random.nextInt(15), 1 + random.nextInt(3_000)).onComplete(next -> {
+            int eventsMax = 1 + random.nextInt(15);
+            scan.next(eventsMax, 1 + random.nextInt(3_000)).onComplete(next -> {
                 if (failedByFault(next)) {
                     world.schedule(1, () -> next(scan));
                     return;
                 }
                 ReadPage page = next.result();
+                assertThat(Slice.count(page.events()) <= eventsMax, "a page has more than " + eventsMax + " events");
                 List<Position> positions = Recorder.positions(page.events());
                 given.addAll(descending ? 0 : given.size(), positions);
                 gaps.addAll(page.gaps());
@@ -227,7 +247,9 @@ final class ReadSimulation {
                 bounded = page.bounded();
                 ended = page.end();
                 tailAtStart = cut ? tailAtStart : tailNow();
-                if (!ended) {
+                if (!ended && random.nextInt(4) == 0) {
+                    paused.add(() -> next(scan));
+                } else if (!ended) {
                     next(scan);
                 }
             });

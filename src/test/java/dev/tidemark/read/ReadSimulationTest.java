@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /** Reads while everything else goes on, in random interleavings. A failure names its seed: {@code run(level, seed, ...)} repeats it. */
 class ReadSimulationTest {
-    private static final int SEEDS = Integer.getInteger("tidemark.read.seeds", 300);
+    private static final int SEEDS =
+            Integer.getInteger("tidemark.read.seeds", Integer.getInteger("tidemark.seeds", 300));
     private static final int STEPS = 400;
 
     @CanIgnoreReturnValue

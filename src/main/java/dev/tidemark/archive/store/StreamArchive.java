@@ -28,11 +28,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The archive of one stream's incarnation on disk.
@@ -74,8 +71,7 @@ public final class StreamArchive implements ArchiveAppender {
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
     private volatile boolean opened;
-    /** Highest ordinals, by stripe, that were proven before files were lost; empty if none were lost. */
-    private volatile Map<Integer, Long> provenOrdinals = Map.of();
+    private volatile LostEnd lostEnd = LostEnd.NONE;
 
     // Guarded by `writing`.
     private final SliceWriter writer;
@@ -83,8 +79,6 @@ public final class StreamArchive implements ArchiveAppender {
     private EndMark mark = EndMark.NONE;
     /** Mark of the end that W stands for. Differs from {@link #mark} until lost events are folded again. */
     private EndMark markOfWatermark = EndMark.NONE;
-    /** The end as it was before files were lost; null once everything is folded again. */
-    private volatile @Nullable ArchiveTotals lostEnd;
     /** True if a write failed: nothing behind the published end is trusted. */
     private boolean inDoubt;
 
@@ -242,10 +236,7 @@ public final class StreamArchive implements ArchiveAppender {
 
     /** Notes a loss: files, or the end of one, were taken away since the last clean stop, or while the server runs. */
     private void shortened(ArchiveTotals known, ArchiveTotals found) {
-        Map<Integer, Long> ordinals = new TreeMap<>(provenOrdinals);
-        known.stripes().forEach((each, count) -> ordinals.merge(each, count.lastOrdinal(), Math::max));
-        provenOrdinals = Map.copyOf(ordinals);
-        lostEnd = known;
+        lostEnd = lostEnd.and(known);
         String what = "lacks what it held: W was " + folder.idText(known.last) + ", what is left ends at "
                 + folder.idText(found.last);
         archive.troubles().add(id, files.name(known.cycle), what);
@@ -254,14 +245,13 @@ public final class StreamArchive implements ArchiveAppender {
     @Override
     public long provenOrdinal(int ofStripe) {
         open();
-        return provenOrdinals.getOrDefault(ofStripe, 0L);
+        return lostEnd.ordinals().getOrDefault(ofStripe, 0L);
     }
 
     @Override
     public Position provenThrough() {
         open();
-        ArchiveTotals lost = lostEnd;
-        return lost == null ? watermark() : Position.max(lost.last, watermark());
+        return Position.max(lostEnd.last(), watermark());
     }
 
     /**
@@ -434,10 +424,11 @@ public final class StreamArchive implements ArchiveAppender {
             }
             publish(end, missing, EndMark.of(lease, end));
         }
-        if (lostEnd != null && !end.last.isBefore(lostEnd.last)) {
+        ArchiveTotals lost = lostEnd.totals();
+        if (lost != null && !end.last.isBefore(lost.last)) {
             archive.troubles()
-                    .mended(id, files.name(lostEnd.cycle), end.sum(StripeCount::lost) - lostEnd.sum(StripeCount::lost));
-            lostEnd = null;
+                    .mended(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
+            lostEnd = lostEnd.mended();
         }
     }
 
@@ -473,9 +464,7 @@ public final class StreamArchive implements ArchiveAppender {
     public ArchiveCheck check() {
         open();
         files.throwIfGone();
-        ArchiveTotals lost = lostEnd;
-        ProvenEnd end = lost == null ? ProvenEnd.of(view) : ProvenEnd.of(lost);
-        return new ArchiveCheck(folder, archive.excerptBytesMax(), end, files);
+        return new ArchiveCheck(folder, archive.excerptBytesMax(), ProvenEnd.of(lostEnd.or(view.end())), files);
     }
 
     @Override
@@ -493,7 +482,7 @@ public final class StreamArchive implements ArchiveAppender {
         synchronized (writing) {
             if (opened && !view.isEmpty() && !inDoubt && Files.isDirectory(folder.path())) {
                 // The next start must know of a loss that no event has followed.
-                CleanClose.write(folder.path(), Objects.requireNonNullElse(lostEnd, view.end()));
+                CleanClose.write(folder.path(), lostEnd.or(view.end()));
             }
             files.retire();
         }

@@ -164,12 +164,29 @@ public final class ReverseRead implements PagedRead {
             if (found.end() != MergePage.End.REACHED) {
                 return away(page);
             }
+            int surplus = found.count() - page.eventsRoom();
+            if (surplus > 0) {
+                // A trim made the live log look shorter than the range is.
+                return readUp(page, nth(found.events(), surplus));
+            }
             page.announce(found.gaps());
             page.addReversed(found.events());
             given = found.events().isEmpty() ? before : found.events().get(0).first();
             before = start.next();
             return fill(page);
         });
+    }
+
+    /** Position of the event with that number, counted from 1. */
+    private static Position nth(List<Slice> events, int number) {
+        int left = number;
+        for (Slice slice : events) {
+            if (left <= slice.count()) {
+                return slice.chunk().position(slice.from() + left - 1);
+            }
+            left -= slice.count();
+        }
+        throw new IllegalArgumentException("there are fewer than " + number + " events");
     }
 
     // ---- the archive
