@@ -72,13 +72,13 @@ final class OverhangingLosses implements PagedRead {
         List<Gap> inMemory = source.stream().losses().stream()
                 .filter(KnownLoss::amongEvents)
                 .map(KnownLoss::gap)
+                .filter(gap -> gap.to().isAfter(through))
                 .toList();
         Position watermark = source.watermark();
         Future<List<Gap>> archived = through.isBefore(watermark) && !through.isBefore(source.removedThrough())
                 ? source.archived(through, watermark, AHEAD_EVENTS, AHEAD_BYTES).map(ArchivePage::gaps)
                 : Future.succeededFuture(List.of());
         return archived.map(ahead -> Stream.concat(inMemory.stream(), ahead.stream())
-                .filter(gap -> gap.from().isBefore(through) && gap.to().isAfter(through))
                 .flatMap(gap -> gap.within(after, through).stream())
                 .distinct()
                 .toList());
