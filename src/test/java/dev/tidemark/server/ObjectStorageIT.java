@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.FakeBucket;
 import dev.tidemark.tier.S3Server;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -36,9 +37,9 @@ class ObjectStorageIT {
 
     @Test
     void aNewMachineServesWhatTheTierHasAndTellsOfTheRest() throws Exception {
-        try (S3Server s3 = S3Server.start()) {
+        try (FakeBucket bucket = new FakeBucket()) {
             Map<String, String> environment = new HashMap<>(S3Server.LOGIN);
-            environment.put("TIDEMARK_TIER_URL", s3.url("it"));
+            environment.put("TIDEMARK_TIER_URL", bucket.url());
             environment.put("TIDEMARK_TIER_MAX_LAG", "1s");
             environment.put("TIDEMARK_FOLD_MAX_LAG", "200ms");
             environment.put("TIDEMARK_STREAMS_DEFAULTS_LIVE_MAX_EVENTS", "1000");
