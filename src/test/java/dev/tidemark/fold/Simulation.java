@@ -34,6 +34,8 @@ public interface Simulation {
                     System.out.println(String.join("\n", simulation.trace()));
                 }
                 failures.add("seed " + seed + ": " + e);
+                // A long run tells of each failure at once.
+                System.out.println(failures.get(failures.size() - 1));
             }
         }
         assertEquals(List.of(), failures, "the trace of the first is above");

@@ -22,29 +22,26 @@ final class OverhangingLosses implements PagedRead {
 
     private final StreamSource source;
     private final PagedRead read;
-    private final Position after;
     private final Position through;
     private final boolean descending;
     private boolean told;
 
-    /** The parts of these losses that lie in the range; null before the look. */
+    /** These losses, up to the end of the range; null before the look. */
     private @Nullable List<Gap> gaps;
 
-    private OverhangingLosses(
-            StreamSource source, PagedRead read, Position after, Position through, boolean descending) {
+    private OverhangingLosses(StreamSource source, PagedRead read, Position through, boolean descending) {
         this.source = source;
         this.read = read;
-        this.after = after;
         this.through = through;
         this.descending = descending;
     }
 
-    /** The read of {@code (after, through]} with these losses; the same read if the stream can't have any. */
-    static PagedRead around(StreamSource source, PagedRead read, Position after, Position through, boolean descending) {
+    /** The read up to {@code through} with these losses; the same read if the stream can't have any. */
+    static PagedRead around(StreamSource source, PagedRead read, Position through, boolean descending) {
         boolean amongEvents =
                 source.generation().isAdopted() || !source.snapshot().arrivesInOrder();
         boolean lostAny = source.mayLackSome() || !source.stream().losses().isEmpty();
-        return amongEvents && lostAny ? new OverhangingLosses(source, read, after, through, descending) : read;
+        return amongEvents && lostAny ? new OverhangingLosses(source, read, through, descending) : read;
     }
 
     @Override
@@ -79,7 +76,8 @@ final class OverhangingLosses implements PagedRead {
                 ? source.archived(through, watermark, AHEAD_EVENTS, AHEAD_BYTES).map(ArchivePage::gaps)
                 : Future.succeededFuture(List.of());
         return archived.map(ahead -> Stream.concat(inMemory.stream(), ahead.stream())
-                .flatMap(gap -> gap.within(after, through).stream())
+                // The part below this request belongs to it too: earlier requests of a paging reader weren't told.
+                .flatMap(gap -> gap.within(Position.ZERO, through).stream())
                 .distinct()
                 .toList());
     }

@@ -166,7 +166,7 @@ public final class RangeRead implements Reads.Scan {
             }
         }
         if (through.isBefore(finalEnd)) {
-            read = OverhangingLosses.around(source, read, range.after(), through, request.descending());
+            read = OverhangingLosses.around(source, read, through, request.descending());
         }
         return new RangeRead(source, pace, read, cursorMax, request, range.isEmpty(), known);
     }
