@@ -2,7 +2,6 @@ package dev.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.tier.FakeBucket;
@@ -94,7 +93,7 @@ class TierStopIT {
     }
 
     @Test
-    void anEventInItsAcceptanceWindowIsCopiedOrAnnouncedAsLost() {
+    void anEventInItsAcceptanceWindowIsAnnouncedAsLost() {
         try (ServerProcess first = start("first")) {
             assertEquals(
                     201,
@@ -103,7 +102,7 @@ class TierStopIT {
             first.terminate();
         }
         try (ServerProcess second = start("second")) {
-            assertNotEquals(List.of(), read(second, "sorted"));
+            assertEquals(List.of("lost"), read(second, "sorted"));
         }
     }
 
