@@ -57,6 +57,23 @@ class WindowIT {
         return new JsonObject().put("time", time).put("data", data).encode();
     }
 
+    @Test
+    void fallingPagesAmongProvisionalEventsEndWithACompleteOne() {
+        assertEquals(201, api().put("falling", "{\"acceptance_window\":\"1m\"}").status());
+        api().append("falling", List.of("0", "1", "2"));
+        String after = api().events("/v1/streams/falling/events").get(0).getString("id");
+        List<Object> read = new ArrayList<>();
+        JsonObject page = new JsonObject();
+        do {
+            String before = page.getString("next") == null ? "" : "&before=" + page.getString("next");
+            Api.Answer answer = api().get("/v1/streams/falling/events?order=desc&limit=1&after=" + after + before);
+            assertEquals(200, answer.status(), answer::text);
+            page = answer.json();
+            page.getJsonArray("events").forEach(event -> read.add(((JsonObject) event).getValue("data")));
+        } while (!page.getBoolean("complete") && read.size() <= 2);
+        assertEquals(List.of(2, 1), read);
+    }
+
     /** The quakes with their week squeezed into some seconds that end now. */
     private List<JsonObject> quakes() {
         List<JsonObject> quakes = Sample.lines(Sample.quakes(folder)).stream()

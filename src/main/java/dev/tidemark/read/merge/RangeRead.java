@@ -148,7 +148,9 @@ public final class RangeRead implements Reads.Scan {
         PagedRead read;
         Position cursorMax = Position.MAX;
         if (request.descending()) {
-            Position before = Position.min(range.through(), finalEnd).next();
+            // Never below the start of the range, because the next page takes this position as its end.
+            Position before = Position.max(range.after(), Position.min(range.through(), finalEnd))
+                    .next();
             List<Slice> provisional = withProvisional ? provisional(snapshot, range) : List.of();
             known &= !withProvisional || snapshot.covers(finalEnd);
             read = new LiveViewRead.Falling(
