@@ -36,6 +36,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -174,20 +175,29 @@ public final class TierParts {
     /**
      * Gives a new data directory the streams that the tier has, each with its newest events. Older ones are read from the tier. Does nothing
      * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without {@code tier.url}, fails if
-     * only a tier has older events.
+     * only a tier has older events. Fails also if another server has used the tier since this directory did.
      */
     static Future<DataDirectory> fill(Vertx vertx, Configuration configuration, DataDirectory data) {
         String url = configuration.textOrNull(ConfigurationKey.TIER_URL);
         if (url == null) {
             return vertx.executeBlocking(() -> withoutTier(data), false);
         }
+        StoreUrl store = StoreUrl.parse(url);
         return onWorker(vertx, () -> {
-            if (data.reservation().read() == null
-                    && Disk.entries(data.archive()).isEmpty()) {
-                TierStart.fill(StoreUrl.parse(url), configuration.streamDefaults(), data);
-            }
-            return data;
-        });
+                    boolean isNew = data.reservation().read() == null
+                            && Disk.entries(data.archive()).isEmpty();
+                    if (isNew) {
+                        TierStart.fill(store, configuration.streamDefaults(), data);
+                    }
+                    return isNew;
+                })
+                .compose(isNew -> isNew
+                        ? Future.succeededFuture(data)
+                        : onWorker(vertx, () -> TierStart.unlessOutdated(store, data))
+                                .timeout(FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
+                                .recover(failure -> failure instanceof TimeoutException
+                                        ? Future.succeededFuture(data)
+                                        : Future.failedFuture(failure)));
     }
 
     /** Runs a step of a start that waits for the tier. */

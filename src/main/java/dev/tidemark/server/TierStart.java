@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The steps of a start that can't do without the tier: those of a new data directory, and of a cluster's node. Calls block. */
+/** The steps of a start that ask the tier before the server is put together. Calls block. */
 final class TierStart {
     private static final Logger LOG = LoggerFactory.getLogger(TierStart.class);
 
@@ -73,6 +73,21 @@ final class TierStart {
         owner.succeed(newest);
         data.reservation().inherit(mark.reservation());
         LOG.info("the last server stopped in order, and the tier has all its events");
+    }
+
+    /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */
+    static DataDirectory unlessOutdated(StoreUrl url, DataDirectory data) {
+        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
+        try {
+            var unused = owner.newest();
+            String why = owner.whyOutdated();
+            if (!why.isEmpty()) {
+                throw new StartException("tier.url: " + why, null);
+            }
+        } catch (IOException away) {
+            LOG.debug("the owner of the tier is looked at before the first upload: {}", away.getMessage());
+        }
+        return data;
     }
 
     static Restore restore(StoreUrl url) {

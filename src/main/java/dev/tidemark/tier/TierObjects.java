@@ -92,7 +92,7 @@ final class TierObjects {
 
     // ---- owner and index
 
-    /** Lists the tier, the first time, and takes it over if another server had it. */
+    /** Lists the tier, the first time, and takes it over unless this data directory is outdated. */
     void load() throws IOException {
         if (index.isLoaded()) {
             return;
@@ -104,6 +104,7 @@ final class TierObjects {
                             + " mounted, or tier.url was changed. If they aren't needed any more, remove " + needed);
         }
         writer.begin(owner.begin(newest));
+        owner.remember();
         Map<StreamObjects, List<Part>> parts = new HashMap<>();
         Map<StreamObjects, Position> pruned = new HashMap<>();
         for (ObjectStore.Stored object : owner.listForUploads().objects()) {

@@ -1,12 +1,16 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.archive.data.Disk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A server's claim to a tier. Owners are counted: each has an object <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name
@@ -15,11 +19,15 @@ import org.jspecify.annotations.Nullable;
  * thread at a time.
  */
 public final class TierOwner {
+    private static final Logger LOG = LoggerFactory.getLogger(TierOwner.class);
     private static final String OWNERS = "owner/";
     private static final Pattern OF_SHARD = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
     private static final String STOPPED = "-stopped";
+
+    /** File in the data directory with the id under which a single server has owned a tier. Its claim there is removed some day. */
+    private static final String OWNED = "tier-owner";
 
     /** Number of claims that stay, for people who look into a failure. Only the newest one is needed. */
     static final int CLAIMS_KEPT = 8;
@@ -151,9 +159,46 @@ public final class TierOwner {
             if (ofShard) {
                 throw lostTo(newest);
             }
+            String outdated = whyOutdated();
+            if (!outdated.isEmpty()) {
+                throw new IOException(outdated);
+            }
             succeed(newest);
         }
         return epochOf(name);
+    }
+
+    /**
+     * The reason why a single server must not take the tier, after {@link #newest}; empty if it may. A data directory whose successor has run
+     * lacks that server's events and deletions, and would mix two histories.
+     */
+    public String whyOutdated() throws IOException {
+        List<ObjectStore.Stored> real =
+                claims.stream().filter(claim -> !claim.name().endsWith(STOPPED)).toList();
+        String last = last(real);
+        if (last.isEmpty() || last.endsWith("_" + server)) {
+            return "";
+        }
+        Path owned = data.resolve(OWNED);
+        boolean wasOurs = real.stream().anyMatch(claim -> claim.name().endsWith("_" + server))
+                || (Files.exists(owned) && Files.readString(owned).strip().equals(server));
+        return wasOurs
+                ? "another server has used the tier since this data directory did (" + last
+                        + "), and may have newer events."
+                        + " Start on an empty data directory to go on from the tier, or give this one a tier.url of its own"
+                : "";
+    }
+
+    /** Notes in the data directory of a single server that it has owned a tier, for {@link #whyOutdated}. */
+    void remember() {
+        try {
+            if (!ofShard) {
+                Disk.replace(data.resolve(OWNED), server + "\n", true);
+            }
+        } catch (IOException e) {
+            // Uploads must go on while the disk is full. The claims tell the same for a while.
+            LOG.warn("{} can't be written: {}", data.resolve(OWNED), e.getMessage());
+        }
     }
 
     private static long epochOf(String claim) {

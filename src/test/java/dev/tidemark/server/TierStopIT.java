@@ -87,6 +87,10 @@ class TierStopIT {
             second.kill();
             second.assertCleanLog();
         }
+        try (ServerProcess outdated = ServerProcess.launch(dir.resolve("first"), environment, List.of())) {
+            outdated.awaitEnd();
+            assertLogged(outdated, "another server has used the tier since this data directory did");
+        }
         try (ServerProcess third = start("third")) {
             assertEquals(List.of("1", "lost"), read(third, "s1"));
         }

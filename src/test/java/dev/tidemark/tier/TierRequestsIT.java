@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.store.StreamArchive;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The requests that the tier makes for many small streams, and what happens when some of them fail. */
 @Tag("failure-17")
@@ -69,6 +72,25 @@ class TierRequestsIT {
             scene.tier.upload.beat(false);
             assertEquals(Map.of("PUT", 1, "LIST", 1), store.takeRequests());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2 * TierOwner.CLAIMS_KEPT})
+    void anOldDataDirectoryWritesNothingBehindItsSuccessor(int starts) throws IOException {
+        Path next = Files.createDirectory(dir.resolve("next"));
+        for (int start = 0; start <= starts; start++) {
+            try (TierScene scene = start == 0 ? new TierScene(store, dir, 1) : new TierScene(store, next, 1)) {
+                scene.upload();
+            }
+        }
+        List<ObjectStore.Stored> before = store.list("");
+        try (TierScene old = new TierScene(store, dir, 1)) {
+            old.stream("s");
+            old.foldAll();
+            old.upload();
+            assertTrue(old.tier.figures.warning().startsWith("another server has used the tier since"));
+        }
+        assertEquals(before, store.list(""));
     }
 
     @Test

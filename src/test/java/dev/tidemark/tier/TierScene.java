@@ -34,7 +34,7 @@ final class TierScene implements AutoCloseable {
         this.dir = dir;
         tier = new Tier(
                 store,
-                new TierOwner(store, "server", 0, dir),
+                new TierOwner(store, String.valueOf(dir.getFileName()), 0, dir),
                 dir,
                 1,
                 new Tier.Pace(LAG_MS, uploadsPerMinute, false),
