@@ -8,6 +8,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -27,6 +29,9 @@ final class LastFold {
     private final Vertx vertx;
     private final Clock clock;
     private final Assembly parts;
+
+    /** Closed streams that may have events only in Redis. Any thread. */
+    private final Set<String> unchecked = new ConcurrentSkipListSet<>();
 
     LastFold(Vertx vertx, Clock clock, Assembly parts) {
         this.vertx = vertx;
@@ -57,6 +62,7 @@ final class LastFold {
                         LOG.warn("shutdown_timeout is over: what isn't folded is still in Redis");
                     }
                     unfolded().forEach(this::tell);
+                    TierStop.name("not opened, so that events may be only in Redis", List.copyOf(unchecked));
                     return false;
                 });
     }
@@ -74,14 +80,16 @@ final class LastFold {
         List<LiveStream> closed = new ArrayList<>(parts.streams.view());
         closed.removeIf(
                 stream -> stream.snapshot().isOpen() || stream.id().generation().isAdopted());
+        closed.forEach(stream -> unchecked.add(stream.name().value()));
         for (int from = 0; from < closed.size(); from += LOOKS_MAX) {
             List<LiveStream> some = closed.subList(from, Math.min(closed.size(), from + LOOKS_MAX));
-            done = done.compose(before -> Future.join(some.stream()
+            done = done.eventually(() -> Future.join(some.stream()
                             .map(stream -> foldIfLeft(stream, tier))
                             .toList())
                     .mapEmpty());
         }
-        return done;
+        return done.compose(
+                all -> unchecked.isEmpty() ? Future.succeededFuture() : Future.failedFuture("streams are left"));
     }
 
     private Future<?> foldIfLeft(LiveStream stream, TierParts tier) {
@@ -91,7 +99,8 @@ final class LastFold {
                 .state(stream.id(), stream.stripes())
                 .compose(live -> vertx.executeBlocking(
                         () -> differs(stream, live) || !tier.stop.hasAllAcknowledged(stream), false))
-                .compose(left -> left ? fold(stream).mapEmpty() : Future.succeededFuture());
+                .compose(left -> left ? foldNow(stream).mapEmpty() : Future.succeededFuture())
+                .onSuccess(folded -> unchecked.remove(stream.name().value()));
     }
 
     /** True if Redis has more than the archive, or shows a loss. The opening of the stream finds out which. */
@@ -117,12 +126,14 @@ final class LastFold {
     }
 
     private Future<?> fold(LiveStream stream) {
-        return stream.liveLogReachable()
-                ? parts.fold
-                        .foldAll(stream)
-                        .onFailure(failure ->
-                                LOG.warn("stream {} can't be folded: {}", stream.name(), failure.getMessage()))
-                : Future.failedFuture("Redis can't be reached");
+        return stream.liveLogReachable() ? foldNow(stream) : Future.failedFuture("Redis can't be reached");
+    }
+
+    /** Also opens a closed stream, which doesn't know yet whether Redis can be reached. */
+    private Future<?> foldNow(LiveStream stream) {
+        return parts.fold
+                .foldAll(stream)
+                .onFailure(failure -> LOG.warn("stream {} can't be folded: {}", stream.name(), failure.getMessage()));
     }
 
     private void tell(LiveStream stream) {

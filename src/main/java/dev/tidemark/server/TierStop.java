@@ -84,11 +84,16 @@ final class TierStop {
                     left.size(),
                     why.isEmpty() ? "" : ": " + why);
         }
-        for (int from = 0; from < left.size(); from += LINE_NAMES_MAX) {
-            List<String> some = left.subList(from, Math.min(left.size(), from + LINE_NAMES_MAX));
-            LOG.warn("not copied to the tier: {}", String.join(", ", some));
-        }
+        name("not copied to the tier", left);
         return left.size();
+    }
+
+    /** Logs the names of streams, a hundred in a line. */
+    static void name(String what, List<String> streams) {
+        for (int from = 0; from < streams.size(); from += LINE_NAMES_MAX) {
+            List<String> some = streams.subList(from, Math.min(streams.size(), from + LINE_NAMES_MAX));
+            LOG.warn("{}: {}", what, String.join(", ", some));
+        }
     }
 
     private ArchiveCount count(LiveStream stream) {
@@ -118,7 +123,12 @@ final class TierStop {
                 ? Future.succeededFuture()
                 : bounded(() -> {
                     ReservationFile.Reservation reservation = file.read();
-                    return reservation != null && reservation.clean() && mark(file.text());
+                    if (reservation == null || !reservation.clean()) {
+                        LOG.info(
+                                "a stream is unfolded or ends with a loss: a start from the tier will announce a possible loss");
+                        return false;
+                    }
+                    return mark(file.text());
                 });
     }
 

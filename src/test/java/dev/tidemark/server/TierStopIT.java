@@ -64,14 +64,15 @@ class TierStopIT {
 
     @Test
     void aStopCopiesEverythingAndLeavesNoGapUntilTheNextServerRuns() {
+        environment.put("TIDEMARK_FOLD_MAX_LAG", "1h");
         bucket.delay = Duration.ofMillis(30);
-        List<String> streams = IntStream.range(0, 100).mapToObj(i -> "s" + i).toList();
+        List<String> streams = IntStream.range(0, 120).mapToObj(i -> "s" + i).toList();
         try (ServerProcess killed = start("first")) {
-            append(killed, "unopened", 1);
+            assertEquals(201, killed.api().put("s0", "{\"stripes\":3}").status());
+            streams.forEach(stream -> append(killed, stream, 1));
             killed.kill();
+            // This server stops before it has opened all streams.
             try (ServerProcess first = start("first")) {
-                assertEquals(201, first.api().put("s0", "{\"stripes\":3}").status());
-                streams.forEach(stream -> append(first, stream, 1));
                 first.terminate();
                 first.assertCleanLog();
             }
@@ -80,7 +81,6 @@ class TierStopIT {
 
         try (ServerProcess second = start("second")) {
             streams.forEach(stream -> assertEquals(List.of("1"), read(second, stream), stream));
-            assertEquals(List.of("1"), read(second, "unopened"));
             assertTrue(second.api().get(Api.stream("s1") + "/tail?n=1").json().getBoolean("complete"));
             append(second, "s1", 2);
             assertEquals(List.of("1", "2"), read(second, "s1"));
