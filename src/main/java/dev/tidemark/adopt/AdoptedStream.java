@@ -9,6 +9,7 @@ import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,8 +45,11 @@ final class AdoptedStream {
     /** True until the first look at the key of a stream that has neither an ordinal nor a note. */
     boolean unseen;
 
-    /** True if an earlier process created the stream. */
+    /** True if an earlier process created the stream, and the last one was killed. */
     boolean inherited;
+
+    /** True until the first look at the key of a stream that was restored, and may have had more than its copy. */
+    boolean inDoubt;
 
     /** Entries that are too large for the archive. Nothing is trimmed from the first one on. */
     final NavigableSet<Position> tooLarge = new TreeSet<>();
@@ -100,7 +104,8 @@ final class AdoptedStream {
         TakeIn.Entry newest = end.newest();
         KeyNote note = end.note();
         unseen = newest == null && note == null;
-        inherited = !end.isNew();
+        inherited = !end.isNew() && end.afterKill();
+        inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
         Place opened = unseen ? origin.start() : Place.behind(newest);
         if (note != null && newest == null) {
             opened = Place.behind(null, note.began());
@@ -128,7 +133,18 @@ final class AdoptedStream {
         }
     }
 
-    /** Ends the writing of notes, because the stream is deleted or renamed, or the server stops. */
+    /** The progress if the key is gone or another one: only the key could have told what a restored stream lacks. */
+    Progress withoutKey() {
+        return inDoubt ? progress.owing(progress.reached().next()) : progress;
+    }
+
+    /** Writes what is left of the notes, and ends their writing. */
+    Future<Void> finishNotes() {
+        Notes last = notes;
+        return last == null ? Future.succeededFuture() : last.flush().onComplete(written -> last.end());
+    }
+
+    /** Ends the writing of notes, because the stream is deleted or renamed. */
     void endNotes() {
         if (notes != null) {
             notes.end();

@@ -108,7 +108,6 @@ public final class Adopter implements SourceLink.Listener {
         Promise<Void> ended = Promise.promise();
         loop.post(() -> {
             stopped = true;
-            byKey.values().forEach(AdoptedStream::endNotes);
             queue.rest();
             SourceLink open = link;
             link = null;
@@ -118,7 +117,8 @@ public final class Adopter implements SourceLink.Listener {
             if (open != null) {
                 open.close();
             }
-            ended.complete();
+            Future.join(byKey.values().stream().map(AdoptedStream::finishNotes).toList())
+                    .onComplete(noted -> ended.complete());
         });
         return ended.future();
     }
@@ -332,8 +332,7 @@ public final class Adopter implements SourceLink.Listener {
         away = why;
         warnings = List.of("nothing is taken in: " + why);
         for (AdoptedStream stream : byKey.values()) {
-            stream.figures.behind = -1;
-            stream.figures.is(State.AWAY, why);
+            stream.figures.cantTell(State.AWAY, why);
         }
         loop.schedule(reconnectMs, this::connect);
         reconnectMs = Math.min(RECONNECT_MS_MAX, 2 * reconnectMs);
@@ -435,8 +434,7 @@ public final class Adopter implements SourceLink.Listener {
             } else if (open == link) {
                 String why = String.valueOf(ended.cause().getMessage());
                 LOG.debug("{} can't be read now", stream.key, ended.cause());
-                stream.figures.behind = -1;
-                stream.figures.is(State.PAUSED, why);
+                stream.figures.cantTell(State.PAUSED, why);
                 queue.addIn(stream, RETRY_MS);
             }
             return;

@@ -13,7 +13,7 @@ final class AdoptionFigures {
     final Margin margin = new Margin();
     State state = State.CATCHING_UP;
     String trouble = "";
-    long behind = -1;
+    long behind = AdoptionStatus.UNPOLLED;
     long trimmedBefore = -1;
     long length;
     List<SourceKey.Group> groups = List.of();
@@ -32,6 +32,12 @@ final class AdoptionFigures {
         state = now;
         trouble = reason;
         show();
+    }
+
+    /** Notes that Redis can't be asked. */
+    void cantTell(State now, String reason) {
+        behind = Math.min(behind, -1);
+        is(now, reason);
     }
 
     /** Counts entries that are lost. */

@@ -9,7 +9,8 @@ import java.util.Locale;
  * The state of an adopted stream, as people see it. Immutable; any thread.
  *
  * @param state tells what is done with the key now
- * @param behind number of entries that Redis has and that weren't read yet; -1 if nobody knows, because Redis can't be asked
+ * @param behind number of entries that Redis has and that weren't read yet; -1 if nobody knows, because Redis can't be asked;
+ *     {@link #UNPOLLED} before the first poll of this process
  * @param marginMs time that a server may be away before the producers' own trimming passes it by; {@link Long#MAX_VALUE} if nobody trims
  * @param trimmedBefore number of entries that were trimmed before the adoption; -1 if this process didn't see the beginning, or Redis
  *     doesn't count
@@ -36,6 +37,9 @@ public record AdoptionStatus(
         Position tooLarge,
         String trimTrouble,
         String trouble) {
+    /** The value of {@code behind} before the first poll. The stream may lack entries then that readers had before a kill. */
+    public static final long UNPOLLED = -2;
+
     /** The trouble of a stream that is paused only until its archive has caught up. */
     static final String ARCHIVE_IS_BEHIND = "the archive has to catch up first";
 
@@ -50,7 +54,8 @@ public record AdoptionStatus(
     }
 
     private static AdoptionStatus unseen(State state, String trouble) {
-        return new AdoptionStatus(state, -1, Long.MAX_VALUE, -1, 0, 0, List.of(), "", 0, Position.ZERO, "", trouble);
+        return new AdoptionStatus(
+                state, UNPOLLED, Long.MAX_VALUE, -1, 0, 0, List.of(), "", 0, Position.ZERO, "", trouble);
     }
 
     /** The trouble that somebody has to mend; empty if there is none. */

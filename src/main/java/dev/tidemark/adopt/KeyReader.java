@@ -171,8 +171,9 @@ final class KeyReader {
     }
 
     private Future<Boolean> startAnew(AdoptedStream stream) {
-        return handOver(stream, Handover.ofEnd(stream.progress, Objects.requireNonNull(stream.place)))
-                .compose(ended -> takeIn.startAnew(stream.stream))
+        return handOver(stream, Handover.ofEnd(stream.withoutKey(), Objects.requireNonNull(stream.place)))
+                .compose(ended -> Objects.requireNonNull(stream.notes).flush())
+                .compose(noted -> takeIn.startAnew(stream.stream))
                 .map(next -> {
                     LOG.info("{} was written anew in Redis: its ids begin again, and so does the stream", stream.key);
                     stream.startedAnew(next, new Notes(takeIn, loop, next, Position.ZERO, null));
@@ -184,7 +185,7 @@ final class KeyReader {
     private Future<Boolean> isAway(AdoptedStream stream, Place place, State state, String why) {
         // The lowest id stands for the entries of a key that a rule saw, and nobody read.
         boolean wentUnread = stream.unseen && stream.origin.sawKey(stream.inherited);
-        Progress progress = wentUnread ? stream.progress.owing(Position.ZERO.next()) : stream.progress;
+        Progress progress = wentUnread ? stream.progress.owing(Position.ZERO.next()) : stream.withoutKey();
         return handOver(stream, Handover.ofEnd(progress, place)).map(told -> {
             goneKeys.add(wentUnread ? 1 : 0);
             stream.away = true;
@@ -295,6 +296,7 @@ final class KeyReader {
             lostEvents.add(lost);
             stream.figures.lost(lost);
             stream.unseen = false;
+            stream.inDoubt = false;
             stream.place = handover.place;
             stream.progress = handover.progress;
             if (!entries.isEmpty()) {

@@ -5,13 +5,15 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
+import io.vertx.core.Future;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts on disk what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, and a loss that no entry follows.
+ * Puts on disk what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, a loss that no entry follows,
+ * and the ends that a copy of its events wouldn't show.
  * Polls wait for neither. The note changes once between two folds, not with each entry. Belongs to the event loop of the source.
  */
 final class Notes {
@@ -30,6 +32,11 @@ final class Notes {
     private Progress progress = Progress.NONE;
     private long began;
 
+    /** The beginning and the end of a loss that the stream's record has; -1 if it has no beginning. */
+    private long recordedBegan;
+
+    private Position recordedLoss = Position.ZERO;
+
     /** The archive accounts for everything up to here. */
     private Position archived;
 
@@ -42,7 +49,7 @@ final class Notes {
     private Position countedAt = Position.ZERO;
     private boolean begun;
     private boolean writing;
-    private boolean archiving;
+    private boolean flushing;
     private boolean ended;
 
     Notes(TakeIn takeIn, EventLoop loop, LiveStream stream, Position archived, @Nullable KeyNote stored) {
@@ -50,7 +57,8 @@ final class Notes {
         this.loop = loop;
         this.stream = stream;
         this.archived = archived;
-        this.stored = stored;
+        this.stored = stored == null || stored.isCopy() ? null : stored;
+        recordedBegan = stored == null ? -1 : stored.began();
         began = stored == null ? 0 : stored.began();
     }
 
@@ -72,7 +80,7 @@ final class Notes {
         progress = now;
         lostThrough = handover.endsWithLoss() ? now.reached() : lostThrough;
         write();
-        archiveLoss();
+        flushSoon();
     }
 
     void archived(Position through) {
@@ -118,24 +126,39 @@ final class Notes {
         write();
     }
 
-    private void archiveLoss() {
-        if (archiving || ended || !lostThrough.isAfter(archived)) {
+    /** True if the stream has no event, or ends with a loss, and its record doesn't say so yet. */
+    private boolean endsAreOutdated() {
+        return progress.ordinal() == 0
+                ? begun && recordedBegan != began
+                : progress.reached().equals(lostThrough) && lostThrough.isAfter(recordedLoss);
+    }
+
+    /** Archives a loss at the end now, and records the ends of the stream. */
+    Future<Void> flush() {
+        Position through = lostThrough;
+        long ordinal = began;
+        Future<Void> folded = through.isAfter(archived)
+                ? takeIn.foldAll(stream).onSuccess(done -> archived(through))
+                : Future.succeededFuture();
+        return !endsAreOutdated()
+                ? folded
+                : folded.compose(done -> takeIn.recordEnds(stream, ordinal, through))
+                        .onSuccess(done -> {
+                            recordedBegan = ordinal;
+                            recordedLoss = through;
+                        });
+    }
+
+    private void flushSoon() {
+        if (flushing || ended || (!lostThrough.isAfter(archived) && !endsAreOutdated())) {
             return;
         }
-        archiving = true;
-        loop.schedule(DELAY_MS, () -> {
-            if (ended || !lostThrough.isAfter(archived)) {
-                archiving = false;
-                return;
-            }
-            Position through = lostThrough;
-            takeIn.foldAll(stream).onComplete(folded -> {
-                archiving = false;
-                if (folded.succeeded()) {
-                    archived(through);
-                }
-                archiveLoss();
-            });
-        });
+        flushing = true;
+        loop.schedule(
+                DELAY_MS,
+                () -> (ended ? Future.<Void>succeededFuture() : flush()).onComplete(flushed -> {
+                    flushing = false;
+                    flushSoon();
+                }));
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 enum Origin {
     /** Somebody named the key. The stream begins with the first look. */
     NAMED,
-    /** A rule matches the key. If the stream is of an earlier process, this counts as {@link #FOUND}, else as {@link #NAMED}. */
+    /** A rule matches the key. If the stream is of a process that was killed, this counts as {@link #FOUND}, else as {@link #NAMED}. */
     MATCHING,
     /** A rule found a key that was there before. The stream begins with the first look, but the key must not be gone by then. */
     FOUND,
@@ -26,7 +26,7 @@ enum Origin {
     }
 
     /**
-     * The place of a stream whose beginning an earlier process didn't note. Entries that are gone may be lost, unless the key is empty and
+     * The place of a stream whose beginning a killed process didn't note. Entries that are gone may be lost, unless the key is empty and
      * has been unchanged since the adoption.
      */
     static Place unnoted(@Nullable SourceKey key, long createdMs) {

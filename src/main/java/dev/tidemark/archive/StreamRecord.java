@@ -2,6 +2,7 @@ package dev.tidemark.archive;
 
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param deleted true for a tombstone: the rest of the stream is still to be removed
  * @param adoption where an adopted stream comes from; null for a managed one, and for the past of an adopted one
  * @param revision number of changes since the creation, which tells the newer one of two copies; left out of the texts if 0
+ * @param keyEnds the ends of an adopted stream that its events don't show; null if there are none
  */
 public record StreamRecord(
         StreamId id,
@@ -38,11 +40,32 @@ public record StreamRecord(
         long createdMs,
         boolean deleted,
         @Nullable Adoption adoption,
-        long revision) {
+        long revision,
+        @Nullable KeyEnds keyEnds) {
     private static final int FORMAT = 1;
 
     public StreamRecord {
         settings = Map.copyOf(settings);
+    }
+
+    /**
+     * The ends of an adopted stream. They stand here because a tier and a backup copy the record, and of the archive only the part up to the
+     * last event.
+     *
+     * @param began the ordinal before the stream's first entry
+     * @param lostThrough end of the newest loss that no entry followed; {@link Position#ZERO} for none
+     */
+    public record KeyEnds(long began, Position lostThrough) {}
+
+    /** The record of a stream without {@link KeyEnds}. */
+    public StreamRecord(
+            StreamId id,
+            Map<Setting, Long> settings,
+            long createdMs,
+            boolean deleted,
+            @Nullable Adoption adoption,
+            long revision) {
+        this(id, settings, createdMs, deleted, adoption, revision, null);
     }
 
     /** A record that was never changed. */
@@ -83,6 +106,11 @@ public record StreamRecord(
                 .put("settings", written());
         if (adoption != null) {
             json.put("adopt", format(adoption));
+        }
+        if (keyEnds != null) {
+            json.put(
+                    "key_ends",
+                    new JsonObject().put("began", keyEnds.began).put("lost_through", keyEnds.lostThrough.entryId()));
         }
         return withRevision(json).encodePrettily() + "\n";
     }
@@ -163,7 +191,19 @@ public record StreamRecord(
                 json.getLong("created", 0L),
                 json.getBoolean("deleted", false),
                 adoption(json.getJsonObject("adopt")),
-                json.getLong("revision", 0L));
+                json.getLong("revision", 0L),
+                keyEnds(json.getJsonObject("key_ends")));
+    }
+
+    private static @Nullable KeyEnds keyEnds(@Nullable JsonObject json) {
+        return json == null
+                ? null
+                : new KeyEnds(json.getLong("began", 0L), Position.ofEntryId(json.getString("lost_through", "")));
+    }
+
+    /** End of the newest loss that no entry of an adopted stream followed; {@link Position#ZERO} for none. */
+    public Position lostThrough() {
+        return keyEnds == null ? Position.ZERO : keyEnds.lostThrough;
     }
 
     /**

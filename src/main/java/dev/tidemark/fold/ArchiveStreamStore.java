@@ -172,7 +172,13 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
             StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
         StreamRecord before = known.get(stream);
         return new StreamRecord(
-                stream, settings, createdMs, false, adoption, before == null ? 1 : before.revision() + 1);
+                stream,
+                settings,
+                createdMs,
+                false,
+                adoption,
+                before == null ? 1 : before.revision() + 1,
+                before == null ? null : before.keyEnds());
     }
 
     @Override
@@ -180,10 +186,12 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
             StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
         StreamRecord record = revised(stream, settings, createdMs, adoption);
         return written(record, () -> {
-                    archive.prove(record);
-                    records.update(record);
-                    known.put(stream, record);
-                    return record;
+                    // The ends of an adopted stream may have been recorded since.
+                    StreamRecord newest = revised(stream, settings, createdMs, adoption);
+                    archive.prove(newest);
+                    records.update(newest);
+                    known.put(stream, newest);
+                    return newest;
                 })
                 .mapEmpty();
     }
@@ -195,7 +203,51 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
                 .exclusively(
                         id,
                         () -> Optional.ofNullable(KeyNoteFile.read(archive(id).path())))
-                .<@Nullable KeyNote>map(note -> note.orElse(null));
+                .<@Nullable KeyNote>map(note -> note.orElseGet(() -> copiedNote(id)));
+    }
+
+    private @Nullable KeyNote copiedNote(StreamId stream) {
+        StreamRecord record = known.get(stream);
+        StreamRecord.KeyEnds ends = record == null ? null : record.keyEnds();
+        return ends == null ? null : new KeyNote(ends.began(), ends.lostThrough(), null, true);
+    }
+
+    @Override
+    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
+        StreamId id = stream.id();
+        return fold.of(id)
+                .exclusively(id, () -> {
+                    StreamRecord before = known.get(id);
+                    // A record must not take the place of a tombstone.
+                    StreamRecord stored = before == null
+                            ? null
+                            : StreamRecords.read(archive(id).path());
+                    if (stored == null || stored.deleted()) {
+                        throw Problem.noStream(id.name());
+                    }
+                    StreamRecord.KeyEnds ends =
+                            new StreamRecord.KeyEnds(began, Position.max(lostThrough, stored.lostThrough()));
+                    if (!ends.equals(stored.keyEnds())) {
+                        StreamRecord record = new StreamRecord(
+                                id,
+                                stored.settings(),
+                                stored.createdMs(),
+                                false,
+                                stored.adoption(),
+                                stored.revision() + 1,
+                                ends);
+                        records.update(record);
+                        known.put(id, record);
+                    }
+                    return id;
+                })
+                .mapEmpty();
+    }
+
+    /** Number of changes of a stream's record; 0 if the stream is gone. Any thread. */
+    public long revision(StreamId stream) {
+        StreamRecord record = known.get(stream);
+        return record == null ? 0 : record.revision();
     }
 
     @Override
@@ -233,7 +285,13 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
             return Future.failedFuture(Problem.noStream(from.name()));
         }
         StreamRecord history = new StreamRecord(
-                new StreamId(to, from.generation()), record.settings(), record.createdMs(), false, null);
+                new StreamId(to, from.generation()),
+                record.settings(),
+                record.createdMs(),
+                false,
+                null,
+                0,
+                record.keyEnds());
         StreamRecord anew =
                 new StreamRecord(new StreamId(from.name(), next), record.settings(), nowMs, false, record.adoption());
         return written(record, () -> {

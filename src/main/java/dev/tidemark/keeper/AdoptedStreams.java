@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
@@ -42,6 +43,11 @@ public final class AdoptedStreams implements TakeIn {
     @Override
     public Future<Void> note(LiveStream stream, KeyNote note) {
         return notes.note(stream, note);
+    }
+
+    @Override
+    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
+        return notes.recordEnds(stream, began, lostThrough);
     }
 
     @Override

@@ -39,6 +39,10 @@ public final class IdReservation {
     private final long furthestMs;
 
     private final boolean cleanStart;
+
+    /** True if the data directory knows of no predecessor. Streams that are there all the same were restored. */
+    private final boolean first;
+
     private final Stop stop;
     private final long lostBelowMs;
     private final LastAcknowledged acknowledged;
@@ -75,6 +79,7 @@ public final class IdReservation {
         this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : believable(startMs, clock);
         this.furthestMs = startMs < CheckedClock.END_MS ? startMs : EventId.LAST_MS;
         this.cleanStart = cleanStart;
+        first = startMs == 0;
         this.stop = stop;
     }
 
@@ -181,6 +186,16 @@ public final class IdReservation {
         Position frontier(StreamId stream, long windowMs, long nowMs) {
             return frontiers.getOrDefault(stream, EventId.lastBefore(Math.min(ms, nowMs) - windowMs));
         }
+    }
+
+    /** True if a stream of that age may have had more events than this start finds. */
+    public boolean doubts(long createdMs) {
+        return first || createdMs < lostBelowMs;
+    }
+
+    /** True if the predecessor stopped in order. */
+    public boolean isCleanStart() {
+        return cleanStart;
     }
 
     /** True if the predecessor stopped with everything folded and nothing on its way. */

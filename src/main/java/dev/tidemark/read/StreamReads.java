@@ -57,7 +57,8 @@ public final class StreamReads implements Reads, Audits.Port {
      * @param tailTimeoutMs longest time that a keeper may take for a tail
      * @param loops the event loops of subscriptions
      * @param folds the state of a stream's folding, for seams; no I/O
-     * @param behind number of entries of an adopted stream that Redis has and that weren't read yet; -1 if nobody knows
+     * @param behind number of entries of an adopted stream that Redis has and that weren't read yet; -1 if Redis is away,
+     *     and less before the first poll
      * @param clock the clock of the process
      */
     public record Ports(
@@ -121,7 +122,8 @@ public final class StreamReads implements Reads, Audits.Port {
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
         return with(name, source -> {
-            if (source.generation().isAdopted() && ports.behind().applyAsLong(source.stream()) > 0) {
+            long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
+            if (behind > 0 || behind < -1) {
                 source.catchesUp();
             }
             return RangeRead.start(counted(source), pace, request);

@@ -17,6 +17,7 @@ import dev.tidemark.keeper.Sources;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.source.RedisSources;
 import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
@@ -24,6 +25,7 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ public final class AdoptedSources implements Sources {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptedSources.class);
     private static final String DEFAULT = "default";
     private static final String LEFT_KEYS = "left-keys";
+    private static final long STOP_MS_MAX = 5_000;
 
     /** Number of waiting keys from which health tells of them. A few always wait for a moment. */
     private static final int WAITING_KEYS_MANY = 100;
@@ -137,6 +140,16 @@ public final class AdoptedSources implements Sources {
             });
             return null;
         });
+    }
+
+    /** Ends all reading, and writes the streams' notes. Comes before the last fold, so that the archive and its copy have them. */
+    Future<?> stop() {
+        Future<?> stopped =
+                Future.join(verticles.values().stream().map(AdoptVerticle::stop).toList());
+        // The stop must not go on in the context of a verticle that it undeploys.
+        Promise<Void> ended = CallerContext.of(vertx).promise();
+        Future.any(stopped, vertx.timer(STOP_MS_MAX)).onComplete(any -> ended.complete());
+        return ended.future();
     }
 
     private List<KeyPattern> rules(String source) {
@@ -304,7 +317,7 @@ public final class AdoptedSources implements Sources {
         }
     }
 
-    /** Number of entries that Redis has and that weren't read yet; -1 if nobody knows. */
+    /** Number of entries that Redis has and that weren't read yet, as {@link AdoptionStatus#behind} tells it. */
     long behind(LiveStream stream) {
         Adoption adoption = stream.adoption();
         AdoptVerticle verticle = adoption == null ? null : verticles.get(adoption.source());

@@ -46,6 +46,10 @@ final class LastFold {
      * @return true if nothing is left to fold
      */
     Future<Boolean> run(long timeoutMs) {
+        return parts.sources.stop().transform(stopped -> foldAndCopy(timeoutMs));
+    }
+
+    private Future<Boolean> foldAndCopy(long timeoutMs) {
         TierParts tier = parts.tier;
         return quiet(clock.monotonicNs() + QUIET_NS).compose(quiet -> {
             Future<Boolean> folded = foldAll(timeoutMs);

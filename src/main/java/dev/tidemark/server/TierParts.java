@@ -158,7 +158,11 @@ public final class TierParts {
     }
 
     private static TierUpload.Source source(LiveStream stream, Assembly parts) {
-        return new TierUpload.Source(stream.id(), stream.settings(), () -> parts.store.archive(stream.id()));
+        return new TierUpload.Source(
+                stream.id(),
+                stream.settings(),
+                () -> parts.store.archive(stream.id()),
+                parts.store.revision(stream.id()));
     }
 
     /** Has the seam copied and the stream trimmed, which both wait for a required tier. */

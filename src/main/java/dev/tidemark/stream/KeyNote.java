@@ -10,8 +10,13 @@ import org.jspecify.annotations.Nullable;
  * @param began the ordinal before the stream's first entry: Redis's counter when the stream began, without the entries that were there
  * @param owed id of an entry that the key had; if the archive ends before it and Redis lacks it, it is lost
  * @param uncountedAfter entries above this position may have been deleted, and weren't counted yet; null if all were counted
+ * @param isCopy true if this is only the part that a tier or a backup has kept
  */
-public record KeyNote(long began, Position owed, @Nullable Position uncountedAfter) {
+public record KeyNote(long began, Position owed, @Nullable Position uncountedAfter, boolean isCopy) {
+    public KeyNote(long began, Position owed, @Nullable Position uncountedAfter) {
+        this(began, owed, uncountedAfter, false);
+    }
+
     /** Keeps the note of each stream on disk. Any thread. */
     public interface Store {
         /** Null if the stream has no note that can be read. */
@@ -19,5 +24,12 @@ public record KeyNote(long began, Position owed, @Nullable Position uncountedAft
 
         /** Replaces the note. It outlasts a kill, but maybe not a power loss. */
         Future<Void> note(LiveStream stream, KeyNote note);
+
+        /**
+         * Writes the ends of a stream into its record, which a tier and a backup copy.
+         *
+         * @param lostThrough end of the newest loss that no entry follows; {@link Position#ZERO} for none
+         */
+        Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough);
     }
 }

@@ -33,6 +33,9 @@ public interface TakeIn {
     /** See {@link KeyNote.Store}. */
     Future<Void> note(LiveStream stream, KeyNote note);
 
+    /** See {@link KeyNote.Store}. */
+    Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough);
+
     /** Has the stream folded at once, because producers may soon trim what only memory has. */
     void foldSoon(LiveStream stream);
 
@@ -70,6 +73,8 @@ public interface TakeIn {
      * @param reached the newest event, or the end of a loss behind it
      * @param once the newest event that the archive once had; above {@code reached} if files were lost
      * @param isNew true if this process created the stream
+     * @param afterKill true if the process before didn't stop in order, and so may have had no time for a note
+     * @param inDoubt true if the archive may be older than what the stream had, as after a restore
      * @param note the note of an earlier process; null if there is none
      */
     record Opened(
@@ -77,9 +82,11 @@ public interface TakeIn {
             Position reached,
             Position once,
             boolean isNew,
+            boolean afterKill,
+            boolean inDoubt,
             @Nullable KeyNote note) {
         public Opened with(@Nullable KeyNote found) {
-            return new Opened(newest, reached, once, isNew, found);
+            return new Opened(newest, reached, once, isNew, afterKill, inDoubt, found);
         }
     }
 }

@@ -35,10 +35,15 @@ public record StopMark(String ends, String reservation) {
         String lines = archives.entrySet().stream()
                 .map(archive -> StreamObjects.of(archive.getKey()).folder() + " "
                         + archive.getValue().watermark().entryId() + " "
-                        + archive.getValue().lost())
+                        + lost(archive.getKey(), archive.getValue()))
                 .sorted()
                 .collect(Collectors.joining("\n"));
         return UUID.nameUUIDFromBytes(lines.getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    /** A loss at the end of an adopted stream is in its record, not in the copy of its archive. */
+    private static long lost(StreamId stream, ArchiveCount count) {
+        return stream.generation().isAdopted() ? 0 : count.lost();
     }
 
     String format() {

@@ -39,6 +39,8 @@ final class StreamUpload {
 
     /** Settings at the last look at the stream's record; null before that. */
     private @Nullable StreamSettings recorded;
+
+    private long recordedRevision;
     /** Bytes of the local files when the last segment was stored. */
     private long bytesThen;
     /** W when the present turn began. */
@@ -60,11 +62,15 @@ final class StreamUpload {
 
     // ---- without I/O
 
+    private boolean isRecorded() {
+        return source.settings().equals(recorded) && source.revision() == recordedRevision;
+    }
+
     /** True if {@link #settle} has nothing to do. */
     boolean isSettled() {
         try {
             return known
-                    && source.settings().equals(recorded)
+                    && isRecorded()
                     && objects.expired(id(), source.settings()) == 0
                     && !objects.lacksStart(id(), archive(), filesLeave);
         } catch (RuntimeException gone) {
@@ -119,13 +125,14 @@ final class StreamUpload {
             known = true;
             bytesThen = objects.through(id()).equals(Position.ZERO) ? 0 : archive.bytes();
         }
-        if (!source.settings().equals(recorded)) {
+        if (!isRecorded()) {
             if (recorded != null || !objects.records.has(id())) {
                 storeRecord();
             } else {
                 uncompared = true;
             }
             recorded = source.settings();
+            recordedRevision = source.revision();
         }
         objects.prune(id(), source.settings());
         objects.learnStart(id(), archive, filesLeave);

@@ -87,7 +87,13 @@ public final class TierUpload {
      *
      * @param archive gives its local archive; fails if the stream is gone
      */
-    public record Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive) {}
+    public record Source(
+            StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
+        /** A stream whose record changes only with its settings. */
+        public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive) {
+            this(id, settings, archive, 0);
+        }
+    }
 
     /** Work on one stream that waits for the store. */
     private interface Step {

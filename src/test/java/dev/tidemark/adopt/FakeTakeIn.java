@@ -67,7 +67,7 @@ final class FakeTakeIn implements TakeIn, History {
         List<Entry> all = events(stream);
         Entry newest = all.isEmpty() ? null : all.get(all.size() - 1);
         Position reached = newest == null ? Position.ZERO : newest.id();
-        return Future.succeededFuture(new Opened(newest, reached, reached, true, null));
+        return Future.succeededFuture(new Opened(newest, reached, reached, true, false, false, null));
     }
 
     @Override
@@ -104,6 +104,12 @@ final class FakeTakeIn implements TakeIn, History {
                 .filter(entry -> entry.id().isAfter(watermark))
                 .mapToLong(entry -> entry.payload().length)
                 .sum());
+    }
+
+    /** Nothing is copied. */
+    @Override
+    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
+        return Future.succeededFuture();
     }
 
     @Override

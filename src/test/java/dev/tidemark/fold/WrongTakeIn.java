@@ -35,7 +35,7 @@ final class WrongTakeIn implements TakeIn {
     public Future<Opened> open(LiveStream stream) {
         return real.open(stream)
                 .map(end -> fault == Fault.FORGETS_ITS_BEGINNING && end.newest() == null
-                        ? new Opened(null, end.reached(), end.once(), true, null)
+                        ? new Opened(null, end.reached(), end.once(), true, false, false, null)
                         : end);
     }
 
@@ -83,6 +83,11 @@ final class WrongTakeIn implements TakeIn {
     @Override
     public Future<Void> note(LiveStream stream, KeyNote note) {
         return real.note(stream, note);
+    }
+
+    @Override
+    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
+        return real.recordEnds(stream, began, lostThrough);
     }
 
     @Override

@@ -89,8 +89,8 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
         IdReservation reservation = new IdReservation(
                 (high, start) -> Future.succeededFuture(),
                 clock,
-                0,
-                true,
+                restarted ? clock.wallMs() : 0,
+                !restarted,
                 IdReservation.Stop.NONE,
                 0,
                 new FakeAcknowledged(),
@@ -225,6 +225,12 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
             onNoted.accept(stream);
             return Future.succeededFuture();
         });
+    }
+
+    /** The disk is never lost here, so nobody reads them. */
+    @Override
+    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
+        return Future.succeededFuture();
     }
 
     @Override

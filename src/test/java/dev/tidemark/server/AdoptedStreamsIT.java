@@ -229,6 +229,38 @@ class AdoptedStreamsIT {
     }
 
     @Test
+    void aTierKeepsTheEndsOfAStreamAndAStartInDoubtTellsOfKeysThatAreGone() throws Exception {
+        Map<String, String> tier = Map.of(
+                "TIDEMARK_TIER_URL",
+                Files.createDirectory(dir.resolve("tier")).toUri().toString());
+        String[] source = {"--source", "redis://127.0.0.1:" + redis.port()};
+        addAndDelete("emptied", 1, 1, "5-1");
+        addAndDelete("whole", 1, 1);
+        addAndDelete("cut", 1, 1);
+        try (ServerProcess server = ServerProcess.start(Files.createDirectory(dir.resolve("a")), tier, source)) {
+            Api api = server.api();
+            Stream.of("emptied", "whole", "cut")
+                    .forEach(key ->
+                            assertEquals(201, api.put(key, "{\"adopt\":{}}").status()));
+            awaitOutline(api, "cut", "5-1");
+            addAndDelete("cut", 2, 3, "5-2", "5-3");
+            awaitOutline(api, "cut", "5-1", "5-1..5-3:2");
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
+        producer.text("DEL", "whole", "cut");
+        addAndDelete("emptied", 2, 2);
+        try (ServerProcess server = ServerProcess.start(Files.createDirectory(dir.resolve("b")), tier, source)) {
+            awaitOutline(server.api(), "cut", "5-1", "5-1..5-3:null");
+            awaitOutline(server.api(), "emptied", "5-2");
+            awaitOutline(server.api(), "whole", "5-1");
+            server.kill();
+        }
+        try (ServerProcess server = ServerProcess.start(Files.createDirectory(dir.resolve("c")), tier, source)) {
+            awaitOutline(server.api(), "whole", "5-1", "5-1..5-2:null");
+        }
+    }
+
+    @Test
     void aKeyThatIsWrittenAnewBeginsAnewStreamAndItsPastStays() throws Exception {
         List<String> first = add("orders", 1, 20, 100);
         try (ServerProcess server = server()) {

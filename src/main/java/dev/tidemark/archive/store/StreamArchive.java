@@ -71,7 +71,7 @@ public final class StreamArchive implements ArchiveAppender {
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
     private volatile boolean opened;
-    private volatile LostEnd lostEnd = LostEnd.NONE;
+    private volatile LostEnd lostEnd;
 
     // Guarded by `writing`.
     private final SliceWriter writer;
@@ -85,6 +85,7 @@ public final class StreamArchive implements ArchiveAppender {
     public StreamArchive(Archive archive, StreamRecord record, Path path) {
         this.archive = archive;
         id = record.id();
+        lostEnd = LostEnd.recorded(record.lostThrough());
         stripe = record.fixed().stripes() == 1 ? 0 : -1;
         folder = new ArchiveFolder(path, record.rollFiles(), id.generation());
         directory = new KnownDirectory(path, id);
@@ -175,13 +176,9 @@ public final class StreamArchive implements ArchiveAppender {
     @Override
     public Position prove() {
         synchronized (writing) {
-            if (!opened) {
+            proveFolder();
+            if (!opened || !endsAsItDid() || (inDoubt && !repair())) {
                 recover();
-            } else {
-                proveFolder();
-                if (!endsAsItDid() || (inDoubt && !repair())) {
-                    recover();
-                }
             }
             return readableThrough();
         }

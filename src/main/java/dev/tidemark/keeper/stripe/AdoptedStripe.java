@@ -4,6 +4,7 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EntryCount;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -90,11 +91,26 @@ public final class AdoptedStripe extends StripeOwner {
         }
         context.published.isReachable = true;
         memory.publish();
+        Position end = stream.snapshot().end();
+        if (stream.adoption() == null && once.isAfter(end)) {
+            // No key is read for the past of a stream, so nothing will bring the rest back.
+            OrdinalRange unknown =
+                    new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
+            long unused = take(List.of(), List.of(new Loss(unknown, end, once)));
+        }
     }
 
     /** The end of the stream, without a note. The stripe must be open. */
     public Opened end() {
-        return new Opened(newest, stream.snapshot().end(), once, stream.createdHere(), null);
+        boolean inDoubt = loop.reservation.doubts(stream.createdMs());
+        return new Opened(
+                newest,
+                stream.snapshot().end(),
+                once,
+                stream.createdHere(),
+                !loop.reservation.isCleanStart(),
+                inDoubt,
+                null);
     }
 
     // ---- entries ----

@@ -47,7 +47,7 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
             }
             AdoptionStatus status = parts.sources.state(stream, adoption);
             streams++;
-            behind += status.behind();
+            behind += Math.max(0, status.behind());
             marginMs = Math.min(marginMs, status.marginMs());
             held += held(stream.settings(), status);
             String warning = Stream.of(toMend(stream.settings(), status, nowMs), missing(status))
