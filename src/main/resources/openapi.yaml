@@ -944,6 +944,8 @@ components:
           description: Any JSON.
         text: {type: string}
         base64: {type: string}
+        redis_id:
+          description: The id that an exported event had in Redis. It is ignored.
         time:
           description: The time that the event claims, as RFC 3339 or Unix time.
           type: [string, integer]

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   "id": "EVT…"}                                       optional
  * </pre>
  *
- * Other keys and repeated ones are refused. One thread, one body.
+ * An export's {@code redis_id} is passed over. Other keys and repeated ones are refused. One thread, one body.
  */
 final class EnvelopeReader {
     private static final String TEXT_PLAIN = "text/plain";
@@ -39,7 +39,8 @@ final class EnvelopeReader {
         BASE64,
         TIME,
         CONTENT_TYPE,
-        ID;
+        ID,
+        REDIS_ID;
 
         static final List<Key> PAYLOADS = List.of(DATA, TEXT, BASE64);
 

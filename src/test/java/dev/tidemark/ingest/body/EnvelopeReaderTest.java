@@ -40,6 +40,11 @@ class EnvelopeReaderTest {
         return new String(event.payload(), StandardCharsets.UTF_8);
     }
 
+    @Test
+    void aLineOfAnAdoptedStreamsExportIsAnEnvelope() {
+        assertEquals("{\"n\":\"1\"}", text(one("{\"redis_id\":\"5-1\",\"data\":{\"n\":\"1\"}}")));
+    }
+
     @ParameterizedTest
     @Tag("R24")
     @Tag("R25")
