@@ -31,7 +31,8 @@ final class JwtKeys {
         ISSUER("its iss isn't exactly that of auth.jwt.issuer"),
         AUDIENCE("its aud lacks that of auth.jwt.audience"),
         TIME("it is expired or not valid yet (exp, nbf, iat)"),
-        NO_RIGHTS("it has no rights in the claim that auth.jwt.claim names");
+        NO_RIGHTS(
+                "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix");
 
         final String reason;
 

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,7 @@ final class Tokens {
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     private static final Pattern FIRST_LINE = Pattern.compile("([^\\s#:]++)[ \t]*+:");
+    private static final Pattern NO_CONTENT = Pattern.compile("\\uFEFF?(?:#|---|\\.\\.\\.|\\{}|$)");
     private static final Pattern BEHIND_LINE = Pattern.compile("(?<=\n)|(?<=\r)(?!\n)");
     private static final List<String> FIELDS = List.of("sha256", "read", "write", "admin", "metrics", "expires");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
@@ -151,6 +153,12 @@ final class Tokens {
 
     /** The good entries of a file. {@code leftOut} gets a sentence for each other one. */
     static List<Entry> parse(String file, Consumer<String> leftOut) {
+        List<String> lines = file.lines().toList();
+        IntStream.range(0, lines.size())
+                .filter(i -> isStray(lines.get(i)))
+                .findFirst()
+                .ifPresent(i -> leftOut.accept("auth.tokens_file: line " + (i + 1)
+                        + " is left out: an entry has the form NAME: {sha256: …, read: […]}"));
         List<Entry> good = new ArrayList<>();
         entries(file).forEach((name, text) -> {
             try {
@@ -160,6 +168,14 @@ final class Tokens {
             }
         });
         return good;
+    }
+
+    /** True for a line that is no entry, no part of one, and no comment or empty document of YAML. */
+    private static boolean isStray(String line) {
+        return !line.isBlank()
+                && !Character.isWhitespace(line.charAt(0))
+                && !FIRST_LINE.matcher(line).lookingAt()
+                && !NO_CONTENT.matcher(line).lookingAt();
     }
 
     /** @throws IllegalArgumentException saying what is wrong */

@@ -155,5 +155,9 @@ class AccessControlTest {
         assertEquals(
                 List.of("auth.tokens_file: token 'b' is left out: sha256 must be 64 hexadecimal digits in quotes"),
                 access.warnings());
+
+        Files.writeString(file, "---\n# tokens\n{{{ garbage\n\t: :");
+        access.look();
+        assertTrue(access.warnings().toString().contains("line 3 is left out"), access.warnings()::toString);
     }
 }

@@ -78,8 +78,19 @@ final class RedisErrors {
         Kind kind = isAnswer(cause) ? kind(text(cause)) : Kind.NOT_SENT;
         return new LiveLogException(
                 kind == Kind.UNKNOWN ? Kind.NOT_SENT : kind,
-                "can't connect to Redis at " + address + ": " + shown(withRootCause(cause)),
+                "can't connect to Redis at " + address + ": " + shown(withRootCause(cause))
+                        + tlsAdvice(withRootCause(cause)),
                 cause);
+    }
+
+    /** The way out of a failed TLS handshake; empty for other failures. */
+    static String tlsAdvice(String failure) {
+        if (failure.contains("certificate_required")) {
+            return "; add cert=FILE&key=FILE to the URL";
+        } else if (failure.contains("subject alternative")) {
+            return "; call Redis by the name in its certificate, or add tls_name=NAME to the URL";
+        }
+        return failure.contains("certification path") ? "; add ca=FILE to the URL" : "";
     }
 
     /** A failed TLS handshake tells its reason only in its innermost cause. */

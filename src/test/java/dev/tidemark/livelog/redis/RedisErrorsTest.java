@@ -17,6 +17,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("R40")
 final class RedisErrorsTest {
     @ParameterizedTest
+    @CsvSource({
+        "Received fatal alert: certificate_required, cert=FILE&key=FILE",
+        "No subject alternative names matching IP address 10.0.0.1 found, tls_name=NAME",
+        "unable to find valid certification path to requested target, ca=FILE"
+    })
+    void aFailedHandshakeNamesTheWayOut(String cause, String advice) {
+        Throwable failure = new IOException("Failed to create SSL connection", new IOException(cause));
+        String message = RedisErrors.ofConnect(failure, RedisAddress.parse("rediss://10.0.0.1"))
+                .getMessage();
+        assertTrue(message.endsWith(advice + " to the URL"), message);
+    }
+
+    @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {
