@@ -32,13 +32,12 @@ final class ManagedRedisIT {
 
     @Test
     void allMissingCommandsAreNamedAtTheStartAndTheDocumentedRightsAreEnough() throws IOException {
-        String documented = Files.readAllLines(Path.of("docs/operations.md")).stream()
+        List<String> documented = Files.readAllLines(Path.of("docs/operations.md")).stream()
                 .filter(line -> line.startsWith("ACL SETUSER tidemark"))
-                .findFirst()
-                .orElseThrow();
+                .toList();
         try (RedisProcess redis = RedisProcess.start()) {
             String url = "redis://tidemark:PASSWORD@127.0.0.1:" + redis.port();
-            assertEquals(List.of("OK"), redis.ask(documented.split(" ")));
+            documented.forEach(line -> assertEquals(List.of("OK"), redis.ask(line.split(" "))));
             assertEquals(List.of(), warnings(url));
             assertEquals(List.of("tidemark:owner"), redis.ask("KEYS", "*"));
 
