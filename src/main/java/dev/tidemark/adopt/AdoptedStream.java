@@ -106,6 +106,8 @@ final class AdoptedStream {
         unseen = newest == null && note == null;
         inherited = !end.isNew() && end.afterKill();
         inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
+        // The kill came between a fold and its note.
+        inDoubt |= inherited && note != null && !note.isCopy() && note.owed().isBefore(end.reached());
         Place opened = unseen ? origin.start() : Place.behind(newest);
         if (note != null && newest == null) {
             opened = Place.behind(null, note.began());
@@ -133,7 +135,7 @@ final class AdoptedStream {
         }
     }
 
-    /** The progress if the key is gone or another one: only the key could have told what a restored stream lacks. */
+    /** The progress if the key is gone or another one: only the key could have told what a stream in doubt lacks. */
     Progress withoutKey() {
         return inDoubt ? progress.owing(progress.reached().next()) : progress;
     }

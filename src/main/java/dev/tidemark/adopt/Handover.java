@@ -65,7 +65,7 @@ final class Handover {
             return handover;
         } else if (handover.place.lost() && key.last().isAfter(before.reached())) {
             Place end = handover.place;
-            handover.lose(end.ordinal(), end.next() - 1, handover.lossStart(key), key.last());
+            handover.lose(end.ordinal(), end.next() - 1, handover.lastCount(), key.last());
             handover.place = Place.behind(end.anchor(), end.next() - 1);
         } else if (before.isOwed()) {
             return ofEnd(before, handover.place);
@@ -102,7 +102,7 @@ final class Handover {
                     EntryCount.isKnown(counted) ? EntryCount.known(counted, counted) : EntryCount.unknown(counted),
                     true);
         }
-        Position start = lossStart(key);
+        Position start = lastCount();
         // A loss among earlier pages must end above them, or followers would have passed it.
         Position aboveEarlier = first.previous().isAfter(reached) ? first.previous() : first;
         Position goneThrough = key.hasDeletedAbove(reached) ? Objects.requireNonNull(key.deleted()) : aboveEarlier;
@@ -156,14 +156,10 @@ final class Handover {
         }
     }
 
+    /** The position below the entries that the counter misses. */
     private Position lastCount() {
         Position uncounted = progress.uncountedAfter();
         return uncounted == null ? reachedBefore : Position.min(uncounted, reachedBefore);
-    }
-
-    /** The position below the entries that the counter misses. */
-    private Position lossStart(SourceKey key) {
-        return key.hasDeletedAbove(lastCount()) ? lastCount() : reached;
     }
 
     private void conclude(SourceKey key) {

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Puts on disk what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, a loss that no entry follows,
  * and the ends that a copy of its events wouldn't show.
- * Polls wait for neither. The note changes once between two folds, not with each entry. Belongs to the event loop of the source.
+ * Polls wait for neither. The note changes once or twice between two folds, not with each entry. Belongs to the event loop of the source.
  */
 final class Notes {
     private static final Logger LOG = LoggerFactory.getLogger(Notes.class);
@@ -99,6 +99,10 @@ final class Notes {
         if (there == null || there.began() != began || !Objects.equals(there.uncountedAfter(), uncountedAfter)) {
             return true;
         }
+        if (there.owed().isBefore(archived)) {
+            // A note below W tells the next process that it can't know of the newest entries.
+            return true;
+        }
         // One entry that isn't archived is proof enough of a loss.
         Position enough = Position.max(archived.next(), lostThrough);
         return there.owed().isBefore(enough) && !progress.owed().isBefore(enough);
@@ -109,7 +113,7 @@ final class Notes {
             return;
         }
         writing = true;
-        KeyNote note = new KeyNote(began, progress.owed(), uncountedAfter);
+        KeyNote note = new KeyNote(began, Position.max(progress.owed(), archived), uncountedAfter);
         takeIn.note(stream, note).onComplete(written -> {
             if (written.succeeded()) {
                 stored = note;

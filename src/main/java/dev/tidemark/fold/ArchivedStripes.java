@@ -3,6 +3,7 @@ package dev.tidemark.fold;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchivedOrdinals;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
@@ -93,9 +94,8 @@ final class ArchivedStripes {
         List<OrdinalRange> open = accounted.missingThrough(last);
         Position entry = open.isEmpty() ? newest.lastEntry() : archive.entryOf(stripe, accounted.through(), start);
         // After a loss, ids may have gone so far ahead that the event before the loss lies below the scanned part.
-        Position unseen = open.isEmpty() ? start : Position.ZERO;
         Position after = entry.equals(Position.ZERO)
-                ? unseen
+                ? (open.isEmpty() ? before(archive, start, windowMs) : Position.ZERO)
                 : windowMs == 0 ? entry : new Position(Math.max(0, entry.ms() - windowMs - 1), 0);
         return new Archived(
                 watermark,
@@ -105,6 +105,14 @@ final class ArchivedStripes {
                 Position.min(after, watermark),
                 newest.untold(),
                 archive.provenThrough());
+    }
+
+    /** A position below the events that were unfolded when W last stood below {@code start}. It lies a window before that W. */
+    private static Position before(ArchiveAppender archive, Position start, long windowMs) {
+        Chunk older = archive.readReverse(start, Position.ZERO, 1, 1).events();
+        return older.count() == 0
+                ? start
+                : new Position(Math.max(0, older.first().ms() - windowMs - 1), 0);
     }
 
     /** An archived loss that readers don't know of yet, because the process was killed before it had archived a later event. */

@@ -10,14 +10,21 @@ import dev.tidemark.event.id.Position;
  * @param through position at or above all lost events
  * @param lastOrdinal newest ordinal from before the start
  * @param newest position at or above all events from before the start, lost or not
+ * @param archived W at the start. A loss that the archive had up to there is an older one
  */
-public record StartLoss(Position from, Position through, long lastOrdinal, Position newest) {
+public record StartLoss(Position from, Position through, long lastOrdinal, Position newest, Position archived) {
+    /** A loss that may be the same as any that the archive knows. */
+    public StartLoss(Position from, Position through, long lastOrdinal, Position newest) {
+        this(from, through, lastOrdinal, newest, Position.ZERO);
+    }
+
     /** The losses of two stripes as one loss of their stream. */
     public StartLoss and(StartLoss other) {
         return new StartLoss(
                 Position.min(from, other.from),
                 Position.max(through, other.through),
                 Math.max(lastOrdinal, other.lastOrdinal),
-                Position.max(newest, other.newest));
+                Position.max(newest, other.newest),
+                Position.min(archived, other.archived));
     }
 }

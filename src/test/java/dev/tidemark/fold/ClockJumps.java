@@ -31,6 +31,9 @@ final class ClockJumps {
     /** A process that started while the clock was wrong: it can't know which of the two times is the right one. */
     private @Nullable Object startedWrong;
 
+    /** The sum of the jumps under way. Ids that keep up with the right time are never ahead. */
+    private long wrongByMs;
+
     ClockJumps(Random random, KeeperWorld world, Ledger ledger, Consumer<String> trace) {
         this.random = random;
         this.world = world;
@@ -75,7 +78,7 @@ final class ClockJumps {
         long newestMs = world.liveStream().snapshot().tail().ms();
         long passedMs = (world.clock.monotonicNs() - sinceNs) / 1_000_000;
         assertTrue(
-                newestMs <= Math.max(beforeMs + passedMs, world.clock.wallMs()) + AHEAD_MS,
+                newestMs <= Math.max(beforeMs + passedMs, world.clock.wallMs() - Math.min(0, wrongByMs)) + AHEAD_MS,
                 () -> "ids are ahead since the clock was: " + newestMs + ", now it is " + world.clock.wallMs());
     }
 
@@ -87,11 +90,13 @@ final class ClockJumps {
         long startNs = world.clock.monotonicNs();
         trace.accept("the clock jumps by " + jumpMs / 1_000 + " s");
         world.clock.stepMs(jumpMs);
+        wrongByMs += jumpMs;
         for (int i = random.nextInt(8); i >= 0; i--) {
             meanwhile.run();
         }
         trace.accept("the clock is right again");
         world.clock.stepMs(-jumpMs);
+        wrongByMs -= jumpMs;
         world.pass(20); // A server looks at its clock all the time.
         if (world.stream() != process) {
             startedWrong = world.stream();

@@ -217,6 +217,10 @@ final class SimulatedHistory {
         assertTrue(
                 !seenByRule
                         || !absentAtFirst
+                        // No gap fits before the lowest id of Redis.
+                        || (forgot
+                                && ledger.acked().stream()
+                                        .anyMatch(name -> ledger.idOf(name).equals(Position.ZERO.next())))
                         || gaps.stream().anyMatch(gap -> gap.from().equals(Position.ZERO)),
                 "a key that a rule saw is gone unread, and there is no gap");
         if (!counted || !source.isCounted() || source.written().isEmpty()) {

@@ -72,7 +72,12 @@ public final class EventNumbering {
         if (!opened.missingThrough.equals(Position.ZERO)) {
             stream.lostAtStart(
                     context.stripe.index(),
-                    new StartLoss(opened.missingAfter, opened.missingThrough, nextOrdinal - 1, opened.lastPossible));
+                    new StartLoss(
+                            opened.missingAfter,
+                            opened.missingThrough,
+                            nextOrdinal - 1,
+                            opened.lastPossible,
+                            opened.archived.watermark()));
         }
     }
 

@@ -76,7 +76,7 @@ public final class StripeMemory {
                 context,
                 queue,
                 Position.max(movesWithTime ? frontierAtStart() : opened.tail, opened.missingThrough),
-                Position.max(opened.tail, opened.lost));
+                Position.max(opened.tail, opened.missingThrough));
         if (opened.windowed) {
             AcceptanceWindow sorts = window(opened.tail);
             window = sorts;

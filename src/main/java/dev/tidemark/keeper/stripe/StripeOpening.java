@@ -46,7 +46,7 @@ public final class StripeOpening {
     private long newestBytes;
     private @Nullable Event last;
 
-    final ArchivedState.Archived archived;
+    public final ArchivedState.Archived archived;
     /** The newest entries, oldest first, without a hole; all unfolded ones if {@link #windowed}. */
     final Deque<Event> newest = new ArrayDeque<>();
     /** True if a new event may come below existing ones. */

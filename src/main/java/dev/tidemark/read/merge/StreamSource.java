@@ -129,14 +129,17 @@ public class StreamSource {
                         .within(after, through).stream().toList();
     }
 
-    /** Leaves out what {@link #lossAtStart} tells, because archive and live log may know of the same loss with other bounds. */
+    /**
+     * Leaves out what {@link #lossAtStart} tells, because archive and live log may know of the same loss with other bounds. An older loss stays
+     * whole: the reader may have passed its beginning before this start.
+     */
     List<Gap> besidesStart(List<Gap> gaps) {
         StartLoss loss = stream.lossAtStart();
         if (loss == null) {
             return gaps;
         }
         return gaps.stream()
-                .flatMap(gap -> gap.reason() != Gap.Reason.LOST
+                .flatMap(gap -> gap.reason() != Gap.Reason.LOST || !gap.to().isAfter(loss.archived())
                         ? Stream.of(gap)
                         : Stream.of(gap.within(Position.ZERO, loss.from()), gap.within(loss.through(), Position.MAX))
                                 .flatMap(Optional::stream))
