@@ -28,11 +28,15 @@ import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /** Reads the streams of this process. */
 public final class StreamReads implements Reads, Audits.Port {
+    private static final long CATCH_UP_LOOK_MS = 20;
+    private static final int CATCH_UP_LOOKS = 100;
+
     /** Most pages of entries that an audit counts in a stripe: when a client asks for the audit, and in the background. */
     private static final int AUDIT_PAGES_ASKED = 4_000;
 
@@ -121,9 +125,23 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
+        return scan(name, request, CATCH_UP_LOOKS);
+    }
+
+    /** Gives an adopted stream a moment to catch up with its key, as after its adoption. The read is incomplete if that isn't enough. */
+    private Future<Scan> scan(StreamName name, ReadRequest request, int looksLeft) {
         return with(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
             if (behind > 0 || behind < -1) {
+                if (looksLeft > 0) {
+                    Promise<Scan> later = Promise.promise();
+                    ports.loops()
+                            .loop()
+                            .schedule(
+                                    CATCH_UP_LOOK_MS,
+                                    () -> scan(name, request, looksLeft - 1).onComplete(later));
+                    return later.future();
+                }
                 source.catchesUp();
             }
             return RangeRead.start(counted(source), pace, request);
