@@ -190,7 +190,9 @@ class FoldForceIT {
 
     /** Each directory made for the archive is in its parent's entries on disk before anything is trimmed. */
     private static void assertDirectoriesForced(List<Call> calls, Path archive) {
-        Call trim = first(calls, 0, call -> call.sends("XTRIM"), "a trim");
+        // The start tries XTRIM on a key of its own.
+        Call trim =
+                first(calls, 0, call -> call.sends("XTRIM") && call.arguments().contains(STREAM), "a trim");
         List<Call> made = calls.stream()
                 .filter(call -> call.name().equals("mkdir")
                         && call.succeeded()

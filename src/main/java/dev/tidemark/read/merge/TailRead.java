@@ -129,11 +129,16 @@ public final class TailRead {
         }
         return read.next(wanted, bytesRoom)
                 .compose(page -> {
-                    List<Slice> events = new ArrayList<>(page.events());
+                    // Retention may overtake the read. The tail begins behind what has expired, so that it has no hole.
+                    Position expired = page.gaps().stream()
+                            .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
+                            .map(Gap::to)
+                            .reduce(Position.ZERO, Position::max);
+                    List<Slice> events = new ArrayList<>(Slice.after(page.events(), expired));
                     events.addAll(newer);
                     boolean whole = complete && page.complete() && isWhole(page.gaps());
                     int missing = wanted - page.count();
-                    if (missing == 0 || page.end() != MergePage.End.MORE) {
+                    if (missing == 0 || page.end() != MergePage.End.MORE || expired.isAfter(Position.ZERO)) {
                         return Future.succeededFuture(new Deep(events, whole));
                     }
                     return further(read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
