@@ -38,7 +38,8 @@ public final class StreamRecords {
 
     public static final String FILE = "stream.json";
 
-    private static final int READERS = 32;
+    /** Few enough to leave processor time to the event loop that connects to Redis meanwhile. */
+    private static final int READERS = 6;
 
     private final Path root;
     private final KnownDirectory directory;
