@@ -7,38 +7,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 
 /** Closed loop: every sender sends again as soon as it has its answer. Says how many events a second were acknowledged. */
 public final class Throughput {
-    private static final long WARM_UP_NS = TimeUnit.SECONDS.toNanos(1);
-
-    /** Sends one request and waits for the answer. */
-    public interface Sender {
-        /** Events that were acknowledged. */
-        int send() throws IOException;
-    }
-
     private Throughput() {}
-
-    /** Runs the senders, each on a thread, for a second of warm-up and then the seconds that count. */
-    public static double perSecond(List<Sender> senders, int seconds) throws IOException, InterruptedException {
-        long from = System.nanoTime() + WARM_UP_NS;
-        long to = from + TimeUnit.SECONDS.toNanos(seconds);
-        LongAdder events = new LongAdder();
-        onThreads(senders, sender -> {
-            long now = System.nanoTime();
-            while (now - to < 0) {
-                int sent = sender.send();
-                now = System.nanoTime();
-                if (now - from >= 0 && now - to < 0) {
-                    events.add(sent);
-                }
-            }
-        });
-        return (double) events.sum() / seconds;
-    }
 
     /** Something done for each element, on a thread of its own. */
     public interface Task<T> {

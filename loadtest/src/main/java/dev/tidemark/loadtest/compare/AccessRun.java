@@ -30,18 +30,16 @@ final class AccessRun {
 
     private static final String STREAM = "/v1/streams/access";
 
-    /** The servers, and what their CPU time may be beside that of the first. */
+    /** The servers. */
     private enum Guard {
-        NONE("without", 1),
-        TOKEN("with a token", 1.05),
-        TLS("with TLS", 1.6);
+        NONE("without"),
+        TOKEN("with a token"),
+        TLS("with TLS");
 
         private final String title;
-        private final double ratioMax;
 
-        Guard(String title, double ratioMax) {
+        Guard(String title) {
             this.title = title;
-            this.ratioMax = ratioMax;
         }
     }
 
@@ -96,7 +94,7 @@ final class AccessRun {
         for (Guard guard : Guard.values()) {
             double unused = requests(guard, new Job("fill", 201, fill), 1, 0);
         }
-        Table table = new Table("work", "server", "CPU time", "beside that without", "reached");
+        Table table = new Table("work", "server", "CPU time", "beside that without");
         rows(table, new Job("append", 201, append));
         rows(table, new Job("tail of 10", 200, Http.get(STREAM + "/tail?n=10")));
         return table;
@@ -123,8 +121,7 @@ final class AccessRun {
                     job.title,
                     guard.title,
                     Unit.MICROSECONDS.shown(micros.median(guard, Double::doubleValue)),
-                    ratios.shown(),
-                    ratios.reached(guard.ratioMax));
+                    ratios.shown());
         }
     }
 

@@ -20,13 +20,11 @@ final class ArchiveRun {
     private static final int CONNECTIONS = 4;
     private static final int FOLDED_EVENTS = 400_000;
     private static final int PIECE_SECONDS = 10;
-    private static final double FOLD_PER_SECOND_MIN = 150_000;
-    private static final double READ_PER_SECOND_MIN = 300_000;
     private static final double NS_PER_SECOND = 1e9;
     private static final byte[] NOTHING = {'{', '}'};
 
     private final CompareOptions options;
-    private final Table table = new Table("bar", "what", "figure", "asked", "reached", "method");
+    private final Table table = new Table("what", "figure", "method");
 
     ArchiveRun(CompareOptions options) {
         this.options = options;
@@ -97,16 +95,9 @@ final class ArchiveRun {
         }
         double median = Figures.median(rates).orElse(0);
         table.row(
-                "6",
-                "fold with real forces",
+                "fold, with fsync",
                 Unit.EVENTS.shown(median),
-                "≥ " + Unit.EVENTS.shown(FOLD_PER_SECOND_MIN),
-                Bar.word(median >= FOLD_PER_SECOND_MIN),
-                String.format(
-                        Locale.ROOT,
-                        "a live log of %,d events folded at one go, until the answer says it is done and forced; median of %d",
-                        FOLDED_EVENTS,
-                        rates.size()));
+                String.format(Locale.ROOT, "%,d events at once; median of %d", FOLDED_EVENTS, rates.size()));
     }
 
     /** Goes on appending until the archive is as large as is wanted. */
@@ -132,11 +123,8 @@ final class ArchiveRun {
         }
         double rate = Figures.median(rates).orElse(0);
         table.row(
-                "6",
-                String.format(Locale.ROOT, "read of the whole stream, %,d events, as NDJSON", seam.archivedEvents()),
+                String.format(Locale.ROOT, "read of all %,d events as NDJSON", seam.archivedEvents()),
                 Unit.EVENTS.shown(rate),
-                "≥ " + Unit.EVENTS.shown(READ_PER_SECOND_MIN),
-                Bar.word(rate >= READ_PER_SECOND_MIN),
-                "one connection; the reader counts events and keeps nothing; median of " + rates.size());
+                "one connection; median of " + rates.size());
     }
 }

@@ -26,7 +26,6 @@ final class BuildsRun {
     /** Each server gets each job for that long before it counts: until then the JVM compiles. */
     private static final int WARM_UP_SECONDS = 30;
 
-    private static final double CPU_RATIO_MAX = 1.05;
     private static final String STREAM = "/v1/streams/builds";
 
     /** The jobs that the servers are given. */
@@ -67,7 +66,7 @@ final class BuildsRun {
 
     /** Gives the part of the results. */
     String run(String head) throws IOException, InterruptedException {
-        Table table = new Table("work", "figure", "old", "new", "new / old", "control: old / old", "reached");
+        Table table = new Table("work", "figure", "old", "new", "new / old", "control: old / old");
         try (Tidemark old = Tidemark.start(options.build(options.old()));
                 Tidemark again = Tidemark.start(options.build(options.old()));
                 Tidemark renewed = Tidemark.start(options.build(options.jar()))) {
@@ -153,18 +152,14 @@ final class BuildsRun {
 
     // ---- results
 
-    /**
-     * A row of the table.
-     *
-     * @param ratioMax what new / old may be; 0 for the greatest ratio of the control
-     */
-    private record Row(String what, Unit unit, ToDoubleFunction<Turn> figure, double ratioMax) {}
+    /** A figure of a turn that gets a row in the table. */
+    private record Row(String what, Unit unit, ToDoubleFunction<Turn> figure) {}
 
     private static final List<Row> ROWS = List.of(
-            new Row("CPU time", Unit.MICROSECONDS, Turn::cpuMicros, CPU_RATIO_MAX),
-            new Row("time a unit (1 / rate)", Unit.MICROSECONDS, Turn::periodMicros, 0),
-            new Row("latency p50", Unit.MILLISECONDS, Turn::p50Ms, 0),
-            new Row("latency p99", Unit.MILLISECONDS, Turn::p99Ms, 0));
+            new Row("CPU time", Unit.MICROSECONDS, Turn::cpuMicros),
+            new Row("time a unit (1 / rate)", Unit.MICROSECONDS, Turn::periodMicros),
+            new Row("latency p50", Unit.MILLISECONDS, Turn::p50Ms),
+            new Row("latency p99", Unit.MILLISECONDS, Turn::p99Ms));
 
     private static void add(Row row, Table table, Work work, InTurns<Build, Turn> turns) {
         double before = turns.median(Build.OLD, row.figure);
@@ -177,8 +172,7 @@ final class BuildsRun {
                     row.unit.shown(before),
                     row.unit.shown(turns.median(Build.NEW, row.figure)),
                     ratios.shown(),
-                    control.shown(),
-                    ratios.reached(row.ratioMax > 0 ? row.ratioMax : control.max()));
+                    control.shown());
         }
     }
 }

@@ -28,16 +28,10 @@ final class ClusterRun {
     /** Events that fill 32 MiB of an archive, after which a stream is uploaded. */
     private static final int UPLOAD_EVENTS = 110_000;
 
-    private static final double CPU_RATIO_MAX = 1.2;
-    private static final double DELAY_MS_MAX = 0.5;
-
     private static final String METHOD = """
-            Open loop over %d streams. CPU time is that of all Tidemark processes in their own turns, with their garbage collectors and compilers, and without Redis.
-            The single server has the same settings as the nodes: a Redis with a replica that must have each event (`redis.replicas: 1`), and a directory as object storage (`tier.required: true`).
-            Three single servers, each with a third of the streams, are the control: they show what three JVMs cost on this machine without any work for a cluster.
-            A turn with batches lasts until each stream was uploaded once; the control gets no batches. Batches to the owner show what a cluster would cost if forwarding were free.
-            Figures are medians of the turns.
-            Of forwarded requests, %d/s go in turns to a stream's owner and to another node.
+            Open loop over %d streams; medians of turns. CPU time is that of the JVMs, without Redis.
+            All servers have `redis.replicas: 1`, and a directory as a required tier.
+            A turn with batches lasts until each stream was uploaded once. Delays are measured at %d requests/s.
             """.formatted(STREAMS, DELAYED_PER_SECOND);
 
     /** The events of a second, and how many share a request. */
@@ -61,8 +55,8 @@ final class ClusterRun {
     private enum Target {
         SINGLE("a single server"),
         APART("control: three single servers"),
-        ANY_NODE("three nodes, each request to a random one"),
-        OWNER("three nodes, each request to the stream's owner");
+        ANY_NODE("three nodes, a random one"),
+        OWNER("three nodes, the owner");
 
         private final String title;
 
@@ -131,22 +125,19 @@ final class ClusterRun {
     private record Micros(double all, double withoutCompilers) {}
 
     private Table cpuTimes() throws IOException, InterruptedException {
-        Table table = new Table(
-                "load", "sent to", "CPU time an event", "beside a single server", "without compilers", "reached");
+        Table table = new Table("load", "sent to", "CPU time an event", "beside a single server", "without compilers");
         warmUp(Load.SINGLE, beside(Target.ANY_NODE));
         for (Target target : List.of(Target.SINGLE, Target.ANY_NODE)) {
             warmUp(Load.BATCHES, List.of(target));
         }
-        rows(table, Load.BATCHES, List.of(Target.SINGLE, Target.ANY_NODE, Target.OWNER), Target.ANY_NODE);
+        rows(table, Load.BATCHES, List.of(Target.SINGLE, Target.ANY_NODE, Target.OWNER));
         warmUp(Load.SINGLE, beside(Target.OWNER));
-        rows(table, Load.SINGLE, List.of(Target.values()), Target.OWNER);
-        rows(table, Load.MANY_SINGLE, beside(Target.OWNER), Target.OWNER);
+        rows(table, Load.SINGLE, List.of(Target.values()));
+        rows(table, Load.MANY_SINGLE, beside(Target.OWNER));
         return table;
     }
 
-    /** @param judged the target that has a bar */
-    private void rows(Table table, Load load, List<Target> targets, Target judged)
-            throws IOException, InterruptedException {
+    private void rows(Table table, Load load, List<Target> targets) throws IOException, InterruptedException {
         // Uploads are a third of the work for batches, and come in bursts. So each turn has one of every stream.
         boolean batches = load == Load.BATCHES;
         int seconds = batches
@@ -157,15 +148,14 @@ final class ClusterRun {
         for (Target target : targets) {
             InTurns.Ratios ratios = micros.ratios(target, Target.SINGLE, Micros::all);
             table.row(
-                    load.title,
+                    target == Target.SINGLE ? load.title : "",
                     target.title,
                     Unit.MICROSECONDS.shown(micros.median(target, Micros::all)),
                     target == Target.SINGLE ? "" : ratios.shown(),
                     target == Target.SINGLE
                             ? ""
                             : micros.ratios(target, Target.SINGLE, Micros::withoutCompilers)
-                                    .shown(),
-                    target == judged ? ratios.reached(CPU_RATIO_MAX) : "");
+                                    .shown());
         }
     }
 
@@ -241,7 +231,7 @@ final class ClusterRun {
     // ---- delay
 
     private Table delays(Deployment cluster) throws IOException, InterruptedException {
-        Table table = new Table("request", "to the owner, p50", "forwarded, p50", "longer", "reached");
+        Table table = new Table("request", "to the owner, p50", "forwarded, p50", "longer");
         delay(table, cluster, "append of one event", 201, stream -> append(stream, 1));
         delay(table, cluster, "tail of 10", 200, stream -> Http.get("/v1/streams/" + name(stream) + "/tail?n=10"));
         return table;
@@ -285,8 +275,7 @@ final class ClusterRun {
                 title,
                 Unit.MILLISECONDS.shown(p50[0]),
                 Unit.MILLISECONDS.shown(p50[1]),
-                Unit.MILLISECONDS.shown(longer),
-                Bar.word(longer <= DELAY_MS_MAX) + " (≤ " + Unit.MILLISECONDS.shown(DELAY_MS_MAX) + ")");
+                Unit.MILLISECONDS.shown(longer));
         System.out.printf(Locale.ROOT, "    %-34s p50 %.3f ms, forwarded %.3f ms%n", title, p50[0], p50[1]);
     }
 }

@@ -3,8 +3,6 @@ package dev.tidemark.loadtest.compare;
 import dev.tidemark.loadtest.RedisBenchmark;
 import dev.tidemark.loadtest.system.Machine;
 import java.io.IOException;
-import java.time.LocalDate;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -47,9 +45,7 @@ public final class Compare {
     private void run(String command) throws IOException, InterruptedException {
         String machine = Machine.description(options.data());
         System.out.println(machine);
-        String today = LocalDate.now(ZoneId.systemDefault()).toString();
-        String head = today + ", " + machine + ", appendfsync "
-                + options.fsyncs().get(0) + ". Server and driver share the machine.\n\n```\n" + command + "\n```\n";
+        String head = machine + ", appendfsync " + options.fsyncs().get(0) + ".\n\n```\n" + command + "\n```\n";
         switch (options.part()) {
             case "start" -> finish(new StartRun(options).run("## Start and rest\n\n" + head));
             case "archive" -> finish(new ArchiveRun(options).run("## Archive\n\n" + head));
@@ -59,9 +55,9 @@ public final class Compare {
             case "cluster" -> finish(new ClusterRun(options).run("## Cluster\n\n" + head));
             default -> {
                 compare();
-                System.out.println("\n" + text.bars(options.fsyncs()));
+                System.out.println("\n" + text.tables());
                 if (options.write() || (options.isWhole() && failures.isEmpty())) {
-                    write(text.markdown(today, machine, command, options));
+                    write(text.markdown(machine, command, options));
                 }
                 if (!failures.isEmpty()) {
                     throw new IOException("failed: " + failures);

@@ -21,6 +21,7 @@ import java.util.Set;
  * @param old the build that Tidemark is measured against in turns, or {@code jar} itself
  * @param data directory in which the systems' directories are made
  * @param jvm arguments for Tidemark's JVM
+ * @param serverArguments more arguments for Tidemark itself
  * @param build directory in which Kafka's class path and the Durable Streams server lie
  * @param results where the results are written, if all of it was measured or {@code --write} was given
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
@@ -40,6 +41,7 @@ record CompareOptions(
         Path old,
         Path data,
         List<String> jvm,
+        List<String> serverArguments,
         Path build,
         Path results,
         String part,
@@ -66,6 +68,7 @@ record CompareOptions(
         defaults.put("old", "");
         defaults.put("data", System.getProperty("java.io.tmpdir"));
         defaults.put("jvm", "");
+        defaults.put("server", "");
         defaults.put("build", "loadtest/target");
         defaults.put("results", "loadtest/RESULTS.md");
         defaults.put("streams", "1000");
@@ -84,9 +87,10 @@ record CompareOptions(
               --jobs LIST            of %s
               --peers LIST           of %s
               --fsync LIST           of always, everysec, no: appendfsync of Tidemark's Redis and of Redis; default always,everysec
-              --data DIR             where the systems' directories are made; not on a tmpfs, forces are free there
+              --data DIR             where the systems' directories are made; not on a tmpfs, where fsync is free
               --jar FILE             Tidemark; default target/tidemark.jar
               --jvm "ARGUMENTS"      for Tidemark's JVM
+              --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
               --results FILE         default loadtest/RESULTS.md; written when all jobs and peers were measured
               --write                write it of a part too
@@ -141,9 +145,8 @@ record CompareOptions(
                 jar,
                 old.isEmpty() ? jar : existing(old),
                 Path.of(value(values, "data")).toAbsolutePath(),
-                Arrays.stream(value(values, "jvm").split(" "))
-                        .filter(word -> !word.isEmpty())
-                        .toList(),
+                arguments(value(values, "jvm")),
+                arguments(value(values, "server")),
                 Path.of(value(values, "build")).toAbsolutePath(),
                 Path.of(value(values, "results")),
                 part,
@@ -152,6 +155,11 @@ record CompareOptions(
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);
+    }
+
+    /** Splits arguments for another program at blanks. */
+    private static List<String> arguments(String text) {
+        return Arrays.stream(text.split(" ")).filter(word -> !word.isEmpty()).toList();
     }
 
     private static Path existing(String file) {
@@ -205,7 +213,7 @@ record CompareOptions(
     Tidemark.Start server(String fsync, Map<String, String> environment) {
         Map<String, String> all = new LinkedHashMap<>(environment);
         all.put("TIDEMARK_REDIS_FSYNC", fsync);
-        return new Tidemark.Start(jar, data, jvm, List.of(), all);
+        return new Tidemark.Start(jar, data, jvm, serverArguments, all);
     }
 
     /** Whether nothing was left out. */

@@ -1,13 +1,14 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Payloads;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** A comparison as a part of the file of results: machine, systems, bars, figures. */
+/** A comparison as a part of the file of results: machine, systems, figures. */
 final class ComparisonText {
     private final Figures figures;
     private final Map<String, About> systems = new LinkedHashMap<>();
@@ -28,82 +29,69 @@ final class ComparisonText {
         leftOut.put(system, why);
     }
 
-    /**
-     * All of it.
-     *
-     * @param when a date
-     * @param command the command that was run
-     */
-    String markdown(String when, String machine, String command, CompareOptions options) {
-        return "## Side by side\n\n"
-                + when + ", " + machine + ". Server, driver and, where there is one, Redis share the machine.\n"
-                + "One system at a time: each is started, given its jobs and stopped, " + options.rounds()
-                + " rounds, every second one in the opposite order; figures are medians. An event is "
-                + Payloads.BYTES + " B of JSON. A measurement takes "
-                + options.times().seconds() + " s after " + options.times().warmUpSeconds()
-                + " s of warm-up (" + Times.SHORT_WARM_UP_SECONDS + " s where nothing is compiled while it runs). "
-                + "Tidemark's streams have `live_max_events` 1000: folding and trimming go on all the time. "
-                + "Redis is the one that Tidemark starts for itself, with the same settings on both sides of a ratio.\n\n"
-                + "To measure it again:\n\n```\n" + command + "\n```\n\n"
-                + systems() + "\n### Against the bars\n\n" + bars(options.fsyncs()) + "\n### All figures\n\n" + all();
+    /** @param command the command that was run */
+    String markdown(String machine, String command, CompareOptions options) {
+        return "## Side by side\n\n" + machine + ". Figures are medians of " + options.rounds()
+                + " rounds, with the lowest and highest in brackets. A measurement takes "
+                + options.times().seconds() + " s after " + options.times().warmUpSeconds() + " s of warm-up.\n\n"
+                + "```\n" + command + "\n```\n\n" + systems() + "\n" + tables();
     }
 
     private String systems() {
-        Table table = new Table("system", "version", "when an event is acknowledged, it is");
+        Table table = new Table("system", "version", "durability");
         systems.forEach((system, about) -> table.row(system, about.version(), about.durability()));
         leftOut.forEach((system, why) -> table.row(system, "left out", why));
         return table.toString();
     }
 
-    /** What was asked for and what came of it. Bars of which nothing was measured are left out. */
-    String bars(List<String> fsyncs) {
-        Table table = new Table("bar", "what", "Tidemark", "beside", "", "ratio", "asked", "reached");
-        for (Bar bar : Bars.of(fsyncs)) {
-            OptionalDouble own = figures.median(bar.own());
-            if (own.isEmpty()) {
-                continue;
-            }
-            Figures.Key other = bar.other();
-            OptionalDouble value = bar.value(figures);
-            table.row(
-                    String.valueOf(bar.own().measure().bar()),
-                    what(bar.own()),
-                    shown(bar.own()),
-                    other == null
-                            ? ""
-                            : other.measure() == bar.own().measure()
-                                    ? other.system()
-                                    : other.measure().title(),
-                    other == null ? "" : shown(other),
-                    other == null || value.isEmpty() ? "" : bar.shown(value.getAsDouble()),
-                    bar.asked(),
-                    bar.outcome(figures).word());
+    /** Every figure once, in one table for each unit. */
+    String tables() {
+        return figures.keys().stream()
+                .map(key -> key.measure().unit())
+                .distinct()
+                .sorted()
+                .map(this::table)
+                .collect(Collectors.joining("\n"));
+    }
+
+    /** Systems against measures. The longer of the two lists runs down, so that the table stays narrow. */
+    private String table(Unit unit) {
+        List<Figures.Key> keys = figures.keys().stream()
+                .filter(key -> key.measure().unit() == unit)
+                .toList();
+        List<String> names = keys.stream().map(Figures.Key::system).distinct().toList();
+        List<String> measures = keys.stream()
+                .map(Figures.Key::measure)
+                .distinct()
+                .sorted()
+                .map(Measure::title)
+                .toList();
+        boolean systemsDown = names.size() >= measures.size();
+        List<String> columns = systemsDown ? measures : names;
+        Table table = new Table(cells(unit.sign(), columns.stream()));
+        for (String row : systemsDown ? names : measures) {
+            table.row(cells(row, columns.stream().map(column -> cell(keys, Set.of(row, column)))));
         }
         return table.toString();
     }
 
-    private static String what(Figures.Key key) {
-        String variant = key.side() == Side.TIDEMARK_BATCHED ? ", batch=true" : "";
-        return key.measure().title() + variant + ", " + key.fsync();
+    private static String[] cells(String first, Stream<String> others) {
+        return Stream.concat(Stream.of(first), others).toArray(String[]::new);
+    }
+
+    /** The figure whose system and measure have these titles; empty if that wasn't measured. */
+    private String cell(List<Figures.Key> keys, Set<String> titles) {
+        return keys.stream()
+                .filter(key -> titles.equals(Set.of(key.system(), key.measure().title())))
+                .map(this::shown)
+                .findFirst()
+                .orElse("");
     }
 
     private String shown(Figures.Key key) {
-        OptionalDouble median = figures.median(key);
-        return median.isPresent() ? key.measure().unit().shown(median.getAsDouble()) : "";
-    }
-
-    private String all() {
-        Table table = new Table("what", "system", "median", "rounds", "method");
-        for (Measure measure : Measure.values()) {
-            for (Figures.Key key : figures.keys()) {
-                if (key.measure() == measure) {
-                    String rounds = figures.rounds(key).stream()
-                            .map(value -> measure.unit().number(value))
-                            .collect(Collectors.joining(" · "));
-                    table.row(measure.title(), key.system(), shown(key), rounds, figures.method(key));
-                }
-            }
-        }
-        return table.toString();
+        Unit unit = key.measure().unit();
+        List<Double> rounds = figures.rounds(key);
+        return unit.number(figures.median(key).orElseThrow()) + " (" + unit.number(Collections.min(rounds)) + "–"
+                + unit.number(Collections.max(rounds)) + ")";
     }
 }

@@ -40,7 +40,7 @@ final class DurableStreamsTurn implements Turn {
 
     @Override
     public String durability() {
-        return "forced to disk (fdatasync) before it is acknowledged; appends that wait share a force";
+        return "fdatasync, shared by waiting appends";
     }
 
     @Override

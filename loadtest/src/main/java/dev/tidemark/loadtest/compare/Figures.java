@@ -8,7 +8,7 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import org.HdrHistogram.Histogram;
 
-/** All figures of all rounds, and how each was taken. One thread. */
+/** All figures of all rounds. One thread. */
 final class Figures {
     private static final double NS_PER_MS = 1e6;
 
@@ -24,15 +24,13 @@ final class Figures {
     }
 
     private final Map<Key, List<Double>> rounds = new LinkedHashMap<>();
-    private final Map<Key, String> methods = new LinkedHashMap<>();
 
-    /** Notes one round's figure and prints it. */
+    /** Notes one round's figure, and prints it with the method by which it was taken. */
     void add(Key key, String method, double value) {
         rounds.computeIfAbsent(key, none -> new ArrayList<>()).add(value);
-        methods.put(key, method);
         System.out.printf(
-                "    %-58s %-30s %s%n",
-                key.measure().title(), key.system(), key.measure().unit().shown(value));
+                "    %-58s %-30s %s (%s)%n",
+                key.measure().title(), key.system(), key.measure().unit().shown(value), method);
     }
 
     /** Notes a percentile of one round's latencies in nanoseconds, as milliseconds. */
@@ -46,10 +44,6 @@ final class Figures {
 
     List<Double> rounds(Key key) {
         return rounds.getOrDefault(key, List.of());
-    }
-
-    String method(Key key) {
-        return methods.getOrDefault(key, "");
     }
 
     /** Median over the rounds; of an even number of them the mean of the two in the middle. Empty without a figure. */

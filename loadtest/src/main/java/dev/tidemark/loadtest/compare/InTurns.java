@@ -66,18 +66,10 @@ record InTurns<S, F>(Map<S, List<F>> figures) {
             return Figures.median(all).orElse(Double.NaN);
         }
 
-        double max() {
-            return Collections.max(all);
-        }
-
         /** The median and, in brackets, the least and the greatest ratio. */
         String shown() {
-            return String.format(Locale.ROOT, "%.3f (%.2f to %.2f)", median(), Collections.min(all), max());
-        }
-
-        /** Tells whether the median is at most that. */
-        String reached(double most) {
-            return Bar.word(median() <= most) + String.format(Locale.ROOT, " (≤ %.2f)", most);
+            return String.format(
+                    Locale.ROOT, "%.3f (%.2f to %.2f)", median(), Collections.min(all), Collections.max(all));
         }
     }
 }

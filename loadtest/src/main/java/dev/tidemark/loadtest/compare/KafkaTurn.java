@@ -44,9 +44,7 @@ final class KafkaTurn implements Turn {
 
     @Override
     public String durability() {
-        return forced()
-                ? "acks=all of one node; forced to disk (log.flush.interval.messages=1)"
-                : "acks=all of one node; in the page cache, the kernel decides when it is forced (Kafka's default)";
+        return forced() ? "fsync (log.flush.interval.messages=1)" : "page cache (the default)";
     }
 
     @Override

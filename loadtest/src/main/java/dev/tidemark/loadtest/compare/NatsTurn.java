@@ -42,9 +42,7 @@ final class NatsTurn implements Turn {
 
     @Override
     public String durability() {
-        return forced()
-                ? "file storage: forced to disk (sync_interval: always)"
-                : "file storage: written to the file, and forced every two minutes (sync_interval, NATS's default)";
+        return forced() ? "fsync (sync_interval: always)" : "fsync every two minutes (the default)";
     }
 
     @Override

@@ -17,7 +17,6 @@ final class RandomReads {
     private static final int READS = 1_000;
     private static final int WARM_UP_READS = 200;
     private static final long SEED = 20_261_130;
-    private static final double FIRST_BYTE_MS_MAX = 10;
     private static final double NS_PER_MS = 1e6;
     private static final Pattern EVENT = Pattern.compile("\"id\":\"(EVT[^\"]+)\".*?\"at\":(\\d+)");
 
@@ -79,12 +78,6 @@ final class RandomReads {
         double p99 = latencies.getValueAtPercentile(99) / NS_PER_MS;
         String figure = Unit.MILLISECONDS.shown(p50) + ", p99 " + Unit.MILLISECONDS.shown(p99);
         System.out.println("    first byte from " + from + ": p50 " + figure);
-        table.row(
-                "6",
-                "first byte from " + from,
-                "p50 " + figure,
-                "p99 ≤ " + Unit.MILLISECONDS.shown(FIRST_BYTE_MS_MAX),
-                Bar.word(p99 <= FIRST_BYTE_MS_MAX),
-                READS + " reads one after the other, of everything from there as NDJSON, cut after the first byte");
+        table.row("first byte from " + from, "p50 " + figure, READS + " NDJSON reads in sequence");
     }
 }

@@ -17,7 +17,7 @@ record ResultsFile(Path file) {
     private static final String HEAD = """
             # Results
 
-            Written by `loadtest/compare`, which measures and writes it again; how is told in [README.md](README.md).
+            `loadtest/compare` writes this page. Servers and load share one machine. [README.md](README.md) has the methods, and explains what limits speed.
             """;
 
     /** Writes a part, without its comments. */

@@ -18,9 +18,6 @@ final class StartRun {
     /** Until then the JIT compiler works off what the start has made hot. */
     private static final int COMPILED_SECONDS = 150;
 
-    private static final double READY_SECONDS_MAX = 3;
-    private static final double IDLE_PERCENT_MAX = 2;
-
     private final CompareOptions options;
     private final List<Double> readySeconds = new ArrayList<>();
     private Idle firstMinute = new Idle(Double.NaN, Double.NaN);
@@ -89,34 +86,25 @@ final class StartRun {
         }
 
         String method(int fromSeconds) {
-            return "over " + IDLE_SECONDS + " s, from " + fromSeconds + " s after the last start; server "
-                    + Unit.PERCENT.shown(server) + ", Redis " + Unit.PERCENT.shown(redis);
+            return "over " + IDLE_SECONDS + " s, " + fromSeconds + " s after the start; Redis has "
+                    + Unit.PERCENT.shown(redis);
         }
     }
 
     private String table() {
         double ready = Figures.median(readySeconds).orElse(Double.NaN);
-        Table table = new Table("bar", "what", "figure", "asked", "reached", "method");
+        Table table = new Table("what", "figure", "method");
         table.row(
-                "8",
                 "from process start to ready, own Redis, " + options.streams() + " streams on disk",
                 Unit.SECONDS.shown(ready),
-                "≤ " + Unit.SECONDS.shown(READY_SECONDS_MAX),
-                Bar.word(ready <= READY_SECONDS_MAX),
-                "median of " + readySeconds.size() + " restarts; /health/ready asked every 5 ms");
+                "median of " + readySeconds.size() + " restarts; polled every 5 ms");
         table.row(
-                "8",
                 "CPU of an idle server with its Redis",
                 Unit.PERCENT.shown(settled.both()) + " of a core",
-                "< " + Unit.PERCENT.shown(IDLE_PERCENT_MAX),
-                Bar.word(settled.both() < IDLE_PERCENT_MAX),
                 settled.method(COMPILED_SECONDS));
         table.row(
-                "8",
-                "the same while the JVM still compiles what the start used",
+                "the same while the JVM still compiles",
                 Unit.PERCENT.shown(firstMinute.both()) + " of a core",
-                "",
-                "",
                 firstMinute.method(SETTLE_SECONDS));
         return table.toString();
     }

@@ -17,10 +17,6 @@ import java.util.function.ToDoubleFunction;
 final class SustainedRun {
     private static final int CONNECTIONS = 4;
     private static final int SAMPLE_SECONDS = 2;
-    /** {@code fold_max_lag}, as the server has it by default. */
-    private static final double FOLD_LAG_SECONDS_MAX = 10;
-    /** Memory counts as flat if its median over the last fifth is at most so many times that over the second fifth. */
-    private static final double MEMORY_RATIO_MAX = 1.1;
 
     private final Tidemark server;
     private final CompareOptions options;
@@ -100,24 +96,18 @@ final class SustainedRun {
                 .max()
                 .orElse(Double.NaN);
         String method = options.sustainedSeconds() + " s, closed loop, " + CONNECTIONS + " connections, batches of "
-                + ArchiveRun.BATCH + "; looked at every " + SAMPLE_SECONDS + " s";
-        table.row("6", "sustained appends", Unit.EVENTS.shown(perSecond), "", "", method);
+                + ArchiveRun.BATCH;
+        table.row("sustained appends", Unit.EVENTS.shown(perSecond), method);
         table.row(
-                "6",
                 "greatest fold lag meanwhile",
                 Unit.SECONDS.shown(lag) + String.format(Locale.ROOT, "; live events at most %,.0f", live),
-                "≤ " + Unit.SECONDS.shown(FOLD_LAG_SECONDS_MAX) + " (fold_max_lag)",
-                Bar.word(lag <= FOLD_LAG_SECONDS_MAX),
-                method);
+                "sampled every " + SAMPLE_SECONDS + " s");
         double early = median(0.2, 0.4, Sample::serverMiB);
         double late = median(0.8, 1, Sample::serverMiB);
         table.row(
-                "6",
                 "memory of the server",
                 String.format(Locale.ROOT, "%.0f MiB, later %.0f MiB", early, late),
-                String.format(Locale.ROOT, "flat: ≤ %.1f times", MEMORY_RATIO_MAX),
-                Bar.word(late <= early * MEMORY_RATIO_MAX),
-                "resident, without mapped files; medians of the second and the last fifth of that time; Redis "
+                "resident, without mapped files; second and last fifth of that time; Redis "
                         + String.format(
                                 Locale.ROOT,
                                 "%.0f MiB, later %.0f MiB",

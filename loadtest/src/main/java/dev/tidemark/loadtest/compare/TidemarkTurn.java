@@ -51,8 +51,7 @@ final class TidemarkTurn implements Turn {
 
     @Override
     public String durability() throws IOException {
-        return "appendfsync " + RedisServer.setting(server.redis(), "appendfsync")
-                + "; folded into the archive and forced there within 10 s";
+        return "appendfsync " + RedisServer.setting(server.redis(), "appendfsync");
     }
 
     @Override

@@ -18,6 +18,10 @@ enum Unit {
         this.sign = sign;
     }
 
+    String sign() {
+        return sign;
+    }
+
     /** With its unit. */
     String shown(double value) {
         return number(value) + " " + sign;

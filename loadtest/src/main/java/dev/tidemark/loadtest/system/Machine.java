@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 public final class Machine {
     private Machine() {}
 
-    public static String processor() throws IOException {
+    private static String processor() throws IOException {
         String name = found("/proc/cpuinfo", "model name\\s*:\\s*(.+)");
         return name.isEmpty() ? System.getProperty("os.arch") : name;
     }

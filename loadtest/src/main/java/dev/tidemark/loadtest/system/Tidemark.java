@@ -122,12 +122,7 @@ public final class Tidemark implements AutoCloseable {
         return process.pid();
     }
 
-    /** Kind of file system that the data lies on: forces are free on {@code tmpfs}. */
-    public String fileSystem() throws IOException {
-        return Files.getFileStore(process.directory()).type();
-    }
-
-    /** Unix socket of the server's own Redis; a port with versions before 2026-12-17, which are compared with later ones. */
+    /** Unix socket of the server's own Redis; a port with builds before the first release. */
     public SocketAddress redis() throws IOException {
         Matcher child = child(process.directory());
         return child.group(1) != null

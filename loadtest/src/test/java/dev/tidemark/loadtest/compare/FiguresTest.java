@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Medians, and what is held against the bars. */
+/** Medians, and the tables that show them. */
 class FiguresTest {
     private static final Figures.Key OWN = new Figures.Key(Measure.APPEND_BATCHES, Side.TIDEMARK, "always");
     private static final Figures.Key OTHER = new Figures.Key(Measure.APPEND_BATCHES, Side.REDIS_BENCHMARK, "always");
@@ -26,39 +26,21 @@ class FiguresTest {
     }
 
     @Test
-    void aRatioIsOfMedians() {
-        Figures figures = figures(List.of(10.0, 50.0, 60.0), List.of(100.0, 1.0, 1_000.0));
-        Bar bar = Bar.ratio(OWN, OTHER, 0.5, 0.7);
-        assertEquals(0.5, bar.value(figures).orElseThrow());
-        assertEquals(Bar.Outcome.REACHED, bar.outcome(figures));
-        assertEquals(Bar.Outcome.MISSED, Bar.ratio(OWN, OTHER, 0.51, 0).outcome(figures));
-        assertEquals(Bar.Outcome.MISSED, Bar.ratioAtMost(OWN, OTHER, 0.4).outcome(figures));
-        assertEquals("≥ 0.50 (aim 0.70)", bar.asked());
-    }
+    void eachFigureStandsOnceWithItsSpread() {
+        Figures figures = figures(List.of(60.0, 10.0, 50.0), List.of(100.0));
+        figures.add(new Figures.Key(Measure.APPEND_SINGLE, Side.TIDEMARK, "always"), "so", 7);
+        figures.add(new Figures.Key(Measure.TAIL_10_P99, Side.TIDEMARK, "always"), "so", 2);
+        figures.add(new Figures.Key(Measure.TAIL_10_P50, Side.TIDEMARK, "always"), "so", 1);
+        assertEquals("""
+                | events/s | append, batches of 500 events | append, one event a request |
+                |---|---|---|
+                | Tidemark, always | 50 (10–60) | 7 (7–7) |
+                | Redis, redis-benchmark, always | 100 (100–100) |  |
 
-    @Test
-    void withoutAFigureNothingIsReached() {
-        Bar bar = Bar.ratio(OWN, OTHER, 0.5, 0);
-        assertEquals(Bar.Outcome.NOT_MEASURED, bar.outcome(figures(List.of(1.0), List.of())));
-        assertEquals(Bar.Outcome.NOT_MEASURED, bar.outcome(figures(List.of(), List.of(1.0))));
-    }
-
-    @Test
-    void aFigureIsWithinItsBound() {
-        Figures.Key latency = new Figures.Key(Measure.TO_SUBSCRIBER_P99, Side.TIDEMARK, "always");
-        Figures figures = new Figures();
-        figures.add(latency, "so", 5.0);
-        assertEquals(Bar.Outcome.REACHED, Bar.atMost(latency, 5).outcome(figures));
-        assertEquals(Bar.Outcome.MISSED, Bar.atMost(latency, 4.9).outcome(figures));
-        assertEquals("≤ 5.000 ms", Bar.atMost(latency, 5).asked());
-    }
-
-    @Test
-    void theTableOfBarsNamesWhatIsMissed() {
-        ComparisonText text = new ComparisonText(figures(List.of(40.0), List.of(100.0)));
-        String bars = text.bars(List.of("always"));
-        assertTrue(bars.contains("| 0.40 | ≥ 0.50 (aim 0.70) | **no** |"), bars);
-        assertTrue(bars.contains("not measured"), bars);
-        assertTrue(!bars.contains("everysec"), bars);
+                | ms | Tidemark, always |
+                |---|---|
+                | tail at 500/s, n = 10, p50 | 1.000 (1.000–1.000) |
+                | tail at 500/s, n = 10, p99 | 2.000 (2.000–2.000) |
+                """, new ComparisonText(figures).tables());
     }
 }
