@@ -1,0 +1,7 @@
+/** Turns files and pipes, as people have them, into lines of UTF-8. */
+@NullMarked
+@CheckReturnValue
+package dev.tidemark.cli.input;
+
+import com.google.errorprone.annotations.CheckReturnValue;
+import org.jspecify.annotations.NullMarked;
