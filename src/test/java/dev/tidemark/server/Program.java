@@ -24,6 +24,7 @@ public enum Program {
     REDIS_CLI("redis-tools", "redis-cli"),
     REDIS_SERVER("redis-server", "redis-server"),
     SCRIPT("bsdutils", "script"),
+    SHELLCHECK("shellcheck", "shellcheck"),
     STRACE("strace", "strace");
 
     private static final String REQUIRED = "PROGRAMS";
