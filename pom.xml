@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.2.0-SNAPSHOT</version>
   <name>Tidemark</name>
   <description>Event streams that never lose their past: a bounded live log in Redis Streams, a durable archive, one ordered read.</description>
   <licenses>
@@ -35,6 +35,8 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <!-- The client's jar and its POM, without their endings. -->
+    <client>${project.build.directory}/tidemark-client</client>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->
     <jvm.opens>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</jvm.opens>
   </properties>
@@ -452,7 +454,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Puts lit-html beside the console, and names the tests that were skipped because this machine lacks something. -->
+        <!-- Puts lit-html beside the console, notes the commit, packs the client's jar, and names the tests that were skipped because
+             this machine lacks something. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
@@ -468,6 +471,59 @@
                   <patternset includes="META-INF/resources/webjars/lit-html/*/lit-html.js,META-INF/resources/webjars/lit-html/*/LICENSE"/>
                   <mapper type="flatten"/>
                 </unzip>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Git names the commit of a clone, and packaging/commit that of an archive. A repository further up isn't ours. -->
+            <id>note-commit</id>
+            <phase>process-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target xmlns:if="ant:if">
+                <property environment="shell"/>
+                <condition property="has.git">
+                  <and>
+                    <available file="${project.basedir}/.git"/>
+                    <available file="git" filepath="${shell.PATH}" type="file"/>
+                  </and>
+                </condition>
+                <exec if:set="has.git" executable="git" dir="${project.basedir}" failifexecutionfails="false"
+                      resultproperty="git.result" outputproperty="git.commit" errorproperty="git.error">
+                  <arg line="--git-dir=.git describe --always --dirty --abbrev=40 --exclude=*"/>
+                </exec>
+                <loadfile property="archive.commit" srcFile="${project.basedir}/packaging/commit" quiet="true"/>
+                <condition property="commit" value="${git.commit}" else="${archive.commit}">
+                  <equals arg1="${git.result}" arg2="0"/>
+                </condition>
+                <echo file="${project.build.outputDirectory}/dev/tidemark/cli/commit" message="${commit}"/>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <id>pack-client</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy file="${project.basedir}/packaging/client.pom" tofile="${client}.pom" overwrite="true">
+                  <filterset>
+                    <filter token="VERSION" value="${project.version}"/>
+                  </filterset>
+                </copy>
+                <delete file="${client}.jar" quiet="true"/>
+                <jar destfile="${client}.jar" basedir="${project.build.outputDirectory}" includes="dev/tidemark/client/**">
+                  <metainf file="${project.basedir}/LICENSE"/>
+                  <zipfileset file="${client}.pom" fullpath="META-INF/maven/dev.tidemark/tidemark-client/pom.xml"/>
+                  <manifest>
+                    <attribute name="Automatic-Module-Name" value="dev.tidemark.client"/>
+                    <attribute name="Implementation-Version" value="${project.version}"/>
+                  </manifest>
+                </jar>
               </target>
             </configuration>
           </execution>
@@ -495,6 +551,23 @@
                   <fileset dir="${project.build.directory}" includes="skipped-tests/*"/>
                 </concat>
               </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The client has coordinates of its own, because a jar with a classifier would share the server's dependencies. -->
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>install-client</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install-file</goal>
+            </goals>
+            <configuration>
+              <file>${client}.jar</file>
+              <pomFile>${client}.pom</pomFile>
             </configuration>
           </execution>
         </executions>

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.tidemark</groupId>
   <artifactId>tidemark-loadtest-kafka</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Kafka for the comparison</name>
   <description>Kafka's server and tools: loadtest/compare takes their class path from here and runs them in JVMs of their own.</description>
