@@ -67,7 +67,7 @@ resp:
 auth:
   # File with tokens and their rights, which `tidemark token create` writes. Read again when it changes. none: no tokens.
   tokens_file: none
-  # JSON Web Tokens of others. See docs/operations.md.
+  # JSON Web Tokens of others. See docs/security.md.
   jwt:
     # Key set of the issuer (JWKS): its URL, which is fetched every 5 minutes and when a token has an unknown key, or a file, which is
     # read again when it changes. none: no such tokens.
@@ -89,7 +89,7 @@ auth:
 redis:
   # A Redis (6.2 or later) or Valkey that runs already: redis://, rediss:// or unix://. With Sentinels, which know the
   # primary by a name: redis+sentinel://HOST:26379,HOST:26379/NAME. A Redis Cluster: redis+cluster://HOST:6379,HOST:6379.
-  # docs/operations.md has the rights that it needs, and the parameters for TLS.
+  # docs/own-redis.md has the rights that it needs, and the parameters for TLS.
   # none: Tidemark starts its own, on a Unix socket and with its files in the data directory:
   # redis-cli -s DATA/redis/redis.sock. (--redis)
   url: none
@@ -161,7 +161,7 @@ acceptance_max_bytes: 64MiB
 # A tail waits so long for a keeper, then answers without it and says so. 10ms to 1m.
 tail_timeout: 5s
 # A sealed event is folded into the archive at the latest after so long. A target, looked at some times a second: the lag is shown. 1ms to 1h.
-# Streams of other programs may take six times as long, as long as their Redis still has the events.
+# Streams of other programs may take 30 times as long, as long as their Redis still has the events.
 fold_max_lag: 10s
 # What the server holds for one slow subscriber before it is served at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB

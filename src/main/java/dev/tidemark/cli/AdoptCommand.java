@@ -55,7 +55,7 @@ final class AdoptCommand implements Runnable {
             return caughtUp(client, stream);
         });
         terminal.clearProgress();
-        if (text.isPaused()) {
+        if (text.isPaused() || text.isUnreadable()) {
             throw CommandFailure.refused(stream + " is adopted, but can't be read yet: " + text.trouble());
         }
         terminal.print(text.adopted());

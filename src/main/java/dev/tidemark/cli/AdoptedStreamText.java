@@ -16,6 +16,9 @@ final class AdoptedStreamText {
     /** A consumer group whose consumers were away for longer has none, for people. */
     private static final long IDLE_MS = 60_000;
 
+    /** Beginning of the server's {@code trouble} for a key that Redis lacks. */
+    private static final String NO_KEY = "there is no stream ";
+
     private final String name;
     private final String state;
     private final JsonFields stream;
@@ -53,6 +56,11 @@ final class AdoptedStreamText {
     /** True if there is no such key, or Redis can't be reached. */
     boolean isAway() {
         return state.equals("away");
+    }
+
+    /** True if the source can't be asked. A key that doesn't exist yet is no such fault. */
+    boolean isUnreadable() {
+        return isAway() && !adopted.text("trouble", "").startsWith(NO_KEY);
     }
 
     /** True if something must be mended before anything is read. */

@@ -13,9 +13,14 @@ final class StreamList {
 
     private final long nowMs;
     private final int width;
+    private final boolean withTotal;
 
-    /** @param streams the streams to be listed, as the server describes them */
-    StreamList(long nowMs, List<JsonFields> streams) {
+    /**
+     * @param streams the streams to be listed, as the server describes them
+     * @param withTotal true for a last column with the number of appended events. Scripts count on the other columns alone
+     */
+    StreamList(long nowMs, List<JsonFields> streams, boolean withTotal) {
+        this.withTotal = withTotal;
         this.nowMs = nowMs;
         this.width = streams.stream().mapToInt(stream -> name(stream).length()).reduce("STREAM".length(), Math::max);
     }
@@ -25,7 +30,7 @@ final class StreamList {
     }
 
     String heading() {
-        return line("STREAM", "LIVE", "ARCHIVED", "SIZE", "OLDEST", "NEWEST", "EVENTS/S");
+        return line("STREAM", "TOTAL", "LIVE", "ARCHIVED", "SIZE", "OLDEST", "NEWEST", "EVENTS/S");
     }
 
     String line(JsonFields stream) {
@@ -33,6 +38,7 @@ final class StreamList {
         double bytes = stream.number("live_bytes", 0) + stream.number("archive_bytes", 0);
         return line(
                 name(stream),
+                stream.text("appended", "-"),
                 stream.text("live_events", "-"),
                 stream.text("archived_events", "-"),
                 known ? size(bytes) : "-",
@@ -41,10 +47,11 @@ final class StreamList {
                 rate(stream));
     }
 
-    private String line(String name, Object... columns) {
+    private String line(String name, String total, Object... columns) {
         return name
                 + " ".repeat(width - name.length())
-                + String.format(Locale.ROOT, "  %10s  %12s  %8s  %6s  %6s  %8s%n", columns);
+                + String.format(Locale.ROOT, "  %10s  %12s  %8s  %6s  %6s  %8s", columns)
+                + (withTotal ? String.format(Locale.ROOT, "  %12s", total) : "") + "\n";
     }
 
     static String size(double bytes) {

@@ -30,11 +30,16 @@ import picocli.CommandLine.Parameters;
 final class StreamsCommand implements Runnable {
     static final List<String> SUBCOMMANDS = List.of("list", "show", "create", "set", "release", "delete");
 
+    private static final String TOTAL = "List also the number of all appended events (default on a terminal).";
+
     private final Terminal terminal;
 
     /** Options of the server, allowed before and after a subcommand. */
     @Mixin
     private ServerOptions server = new ServerOptions();
+
+    @Option(names = "--total", description = TOTAL)
+    private boolean total;
 
     StreamsCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -42,7 +47,7 @@ final class StreamsCommand implements Runnable {
 
     @Override
     public void run() {
-        list();
+        list(false);
     }
 
     @Command(
@@ -51,10 +56,11 @@ final class StreamsCommand implements Runnable {
                 "age of the oldest and the newest event, and events a second since the first live one."
             },
             mixinStandardHelpOptions = true)
-    void list() {
+    void list(@Option(names = "--total", description = TOTAL) boolean asked) {
         int unused = server.ask(client -> {
             List<JsonFields> streams = all(client);
-            StreamList list = new StreamList(System.currentTimeMillis(), streams);
+            StreamList list =
+                    new StreamList(System.currentTimeMillis(), streams, asked || total || terminal.outIsTerminal());
             terminal.print(list.heading());
             streams.forEach(stream -> terminal.print(list.line(stream)));
             return streams.size();

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * The JSON object of an event, as every answer gives it (API.md, "An event in answers"), written once when the event enters a
+ * The JSON object of an event, as every answer gives it, written once when the event enters a
  * {@link Chunk}:
  *
  * <pre>

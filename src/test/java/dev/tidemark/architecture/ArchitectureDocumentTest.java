@@ -22,9 +22,8 @@ class ArchitectureDocumentTest {
     private static final Pattern TABLE_PACKAGE = Pattern.compile("^\\| `([a-z]+)` \\|");
     private static final Pattern CLASS_NAME = Pattern.compile("`(?:[a-z]+\\.)?([A-Z][A-Za-z]+)(?:\\.[A-Z][A-Za-z]+)?`");
 
-    /** Rows with four columns, the last of which names tests. */
-    private static final Pattern SHOWN_BY =
-            Pattern.compile("^\\|[^|]+\\|[^|]+\\|[^|]+\\| (`\\w+IT`(?:, `\\w+IT`)*) \\|$");
+    /** Rows with three columns, the last of which names tests. */
+    private static final Pattern SHOWN_BY = Pattern.compile("^\\|[^|]+\\|[^|]+\\| (`\\w+IT`(?:, `\\w+IT`)*) \\|$");
 
     private static List<String> document() throws IOException {
         return Files.readAllLines(Path.of("ARCHITECTURE.md"));
@@ -64,6 +63,7 @@ class ArchitectureDocumentTest {
         int named = 0;
         List<String> lines = new ArrayList<>(document());
         lines.addAll(failures());
+        lines.addAll(Files.readAllLines(Path.of("docs/design.md")));
         for (String line : lines) {
             Matcher matcher = CLASS_NAME.matcher(line);
             while (matcher.find()) {
@@ -76,11 +76,12 @@ class ArchitectureDocumentTest {
         assertTrue(named > 20);
     }
 
-    /** The rows of the design's table of failures, in its order: each has a test on a real Redis and real files that is tagged with its number. */
+    /** The rows of the first table of failures, in its order: each has a test on a real Redis and real files that is tagged with its number. */
     @Test
     void everyFailureIsShownByATest() throws IOException {
         int row = 0;
-        for (String line : failures()) {
+        for (String line :
+                failures().stream().takeWhile(text -> !text.startsWith("## ")).toList()) {
             Matcher shown = SHOWN_BY.matcher(line);
             if (!shown.find()) {
                 continue;

@@ -67,6 +67,19 @@ class AdoptIT {
     }
 
     @Test
+    void aRedisThatCantBeReachedIsAnErrorButAMissingKeyIsNot() {
+        server.answer(request -> stream(0, "\"state\":\"away\",\"trouble\":\"Connection refused\""));
+        assertEquals(1, run.at(server, "adopt", "orders"));
+        assertEquals("", run.out());
+        assertEquals("tidemark: orders is adopted, but can't be read yet: Connection refused\n", run.err());
+
+        server.answer(request -> stream(0, "\"state\":\"away\",\"trouble\":\"there is no stream orders in Redis\""));
+        Run early = new Run();
+        assertEquals(0, early.at(server, "adopt", "orders"), early::err);
+        assertTrue(early.out().contains("what comes will be archived"), early::out);
+    }
+
+    @Test
     void namesFromRedisCantDriveTheTerminal() {
         server.answer(request -> stream(
                 0,

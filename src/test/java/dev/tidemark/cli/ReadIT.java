@@ -284,6 +284,23 @@ class ReadIT {
     }
 
     @Test
+    void aTerminalOrAnOptionAddsTheTotalBehindTheOtherColumns() {
+        server.answer(request -> Answer.json(
+                200, "{\"streams\":[{\"stream\":\"s\",\"appended\":4,\"live_events\":3,\"archived_events\":3}]}"));
+        Run terminal = new Run().printingToTerminal();
+        Run below = new Run();
+        assertEquals(0, terminal.at(server, "streams"), terminal::err);
+        assertEquals(0, run.at(server, "streams", "--total"), run::err);
+        assertEquals(0, below.at(server, "streams", "list", "--total"), below::err);
+        for (Run each : List.of(terminal, run, below)) {
+            assertEquals("""
+                    STREAM        LIVE      ARCHIVED      SIZE  OLDEST  NEWEST  EVENTS/S         TOTAL
+                    s                3             3         -       -       -         -             4
+                    """, each.out());
+        }
+    }
+
+    @Test
     void aListThatLacksShardsIsNoList() {
         server.answer(request ->
                 Answer.json(200, "{\"streams\":[],\"next\":null,\"complete\":false,\"missing_shards\":[3]}"));

@@ -17,6 +17,7 @@ final class Run {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private InputStream in = new ByteArrayInputStream(new byte[0]);
     private boolean onTerminal;
+    private boolean outIsTerminal;
     private int linesUntilClosed = Integer.MAX_VALUE;
 
     @CanIgnoreReturnValue
@@ -28,6 +29,12 @@ final class Run {
     @CanIgnoreReturnValue
     Run input(InputStream stream) {
         in = stream;
+        return this;
+    }
+
+    @CanIgnoreReturnValue
+    Run printingToTerminal() {
+        outIsTerminal = true;
         return this;
     }
 
@@ -71,7 +78,7 @@ final class Run {
                 }
             }
         };
-        return Main.run(args, new Terminal(in, guarded, err, onTerminal, false, onTerminal));
+        return Main.run(args, new Terminal(in, guarded, err, onTerminal, outIsTerminal, onTerminal));
     }
 
     String out() {

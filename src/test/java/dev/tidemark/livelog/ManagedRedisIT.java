@@ -32,7 +32,7 @@ final class ManagedRedisIT {
 
     @Test
     void allMissingCommandsAreNamedAtTheStartAndTheDocumentedRightsAreEnough() throws IOException {
-        List<String> documented = Files.readAllLines(Path.of("docs/operations.md")).stream()
+        List<String> documented = Files.readAllLines(Path.of("docs/own-redis.md")).stream()
                 .filter(line -> line.startsWith("ACL SETUSER tidemark"))
                 .toList();
         try (RedisProcess redis = RedisProcess.start()) {

@@ -1,7 +1,7 @@
 package dev.tidemark.server;
 
 /**
- * A point of an append or of the fold (DESIGN.md section 7) at which a fault is laid: the entry of a method of the server.
+ * A point of an append or of the fold at which a fault is laid: the entry of a method of the server.
  *
  * <p>A method that is renamed is renamed here too: {@link Breakpoints} fails when it doesn't find one.
  */

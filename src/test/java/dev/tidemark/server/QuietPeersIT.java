@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class QuietPeersIT {
     private static final boolean FULL = "full".equals(System.getProperty("tidemark.quiet"));
     private static final int PING_SECONDS = FULL ? 20 : 2;
-    /** API.md: a ping every 20 s, and 20 s to answer it. And some for a machine that does other things. */
+    /** A ping every 20 s, and 20 s to answer it. And some for a machine that does other things. */
     private static final int GONE_SECONDS_MAX = 2 * PING_SECONDS + 5;
 
     @TempDir

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * that the command was not executed.
  */
 final class RedisErrors {
+    /** The words with which Netty begins the operating system's reason for a failed connection. */
+    private static final Pattern SYSTEM_CALL = Pattern.compile("\\w+\\(\\.\\.\\) failed[^:]*: ");
+
     /** Our script's code for "the first entry was written, a later one was refused", which only a fault of Redis can cause. */
     static final String PARTIAL = "PARTIAL";
 
@@ -78,7 +81,8 @@ final class RedisErrors {
         Kind kind = isAnswer(cause) ? kind(text(cause)) : Kind.NOT_SENT;
         return new LiveLogException(
                 kind == Kind.UNKNOWN ? Kind.NOT_SENT : kind,
-                "can't connect to Redis at " + address + ": " + shown(withRootCause(cause))
+                "can't connect to Redis at " + address + ": "
+                        + shown(SYSTEM_CALL.matcher(withRootCause(cause)).replaceFirst(""))
                         + tlsAdvice(withRootCause(cause)),
                 cause);
     }

@@ -88,6 +88,14 @@ final class RedisErrorsTest {
     }
 
     @Test
+    void aRefusedConnectionIsToldWithoutNettysWords() {
+        IOException failure = new IOException("finishConnect(..) failed with error(-111): Connection refused");
+        String told = String.valueOf(RedisErrors.ofConnect(failure, RedisAddress.parse("redis://127.0.0.1:1"))
+                .getMessage());
+        assertTrue(told.matches("can't connect to Redis at \\S+: Connection refused"), told);
+    }
+
+    @Test
     void aConnectionThatCouldNotBeMadeSentNothing() {
         RedisAddress address = RedisAddress.parse("redis://:secret@127.0.0.1:1");
         LiveLogException refused = RedisErrors.ofConnect(new IOException("Connection refused"), address);

@@ -1,7 +1,6 @@
 package dev.tidemark.server.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -12,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** {@code conf/tidemark.yaml} and the README against the table of keys. */
+/** {@code conf/tidemark.yaml} against the table of keys. */
 class ConfigurationFileTest {
     private static final Path ANNOTATED = Path.of("conf", "tidemark.yaml");
 
@@ -59,28 +58,5 @@ class ConfigurationFileTest {
             before = line;
         }
         assertTrue(unexplained.isEmpty(), unexplained::toString);
-    }
-
-    @Test
-    void theReadmeNamesOnlyKeysThatExistWithTheirDefaults() throws IOException {
-        List<String> wrong = new ArrayList<>();
-        int rows = 0;
-        for (String line : Files.readAllLines(Path.of("README.md"))) {
-            String[] cells = line.split("\\|", -1);
-            if (!line.startsWith("| `") || cells.length < 4 || !line.contains("` | `")) {
-                continue;
-            }
-            rows++;
-            String name = cells[1].strip().replace("`", "");
-            String value = cells[2].strip().replace("`", "");
-            boolean right = ConfigurationKey.all().stream()
-                    .anyMatch(
-                            key -> key.name().equals(name) && key.defaultText().equals(value));
-            if (!right) {
-                wrong.add(line);
-            }
-        }
-        assertTrue(wrong.isEmpty(), wrong::toString);
-        assertFalse(rows < 5, "the README's table of settings wasn't found");
     }
 }

@@ -1,0 +1,214 @@
+package dev.tidemark.manual;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.cli.CommandTree;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.exchange.HttpProblem;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.server.config.ConfigurationKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** The reference pages have every name that the code has, and no other. {@code ConfigurationFileTest} checks the settings. */
+class ReferenceTest {
+    /** Options that the page explains once for all commands. */
+    private static final Set<String> COMMON = Set.of("--help", "--version", "--url", "--token");
+
+    private static void assertSame(Collection<String> inCode, Collection<String> onPage) {
+        Set<String> missing = new TreeSet<>(inCode);
+        missing.removeAll(onPage);
+        Set<String> stale = new TreeSet<>(onPage);
+        stale.removeAll(inCode);
+        assertTrue(missing.isEmpty() && stale.isEmpty(), "the page lacks " + missing + "; the code lacks " + stale);
+    }
+
+    /** Each name of one column, behind the first cell of its row. */
+    private static List<String> pairs(Page page, String heading, int column) {
+        return page.table(heading).stream()
+                .flatMap(row -> Page.code(row.get(column)).stream()
+                        .map(name -> row.get(0).replace("`", "") + " " + name))
+                .toList();
+    }
+
+    @Test
+    void commandsOptionsAndExitCodes() {
+        Page page = Page.of("docs/commands.md");
+        List<String> onPage = new ArrayList<>(page.names("command", 0));
+        onPage.addAll(pairs(page, "command", 2));
+        CommandSpec root = CommandTree.all();
+        assertSame(below(root), onPage);
+        assertSame(
+                root.usageMessage().exitCodeList().keySet(),
+                page.table("exit code").stream().map(row -> row.get(0)).toList());
+    }
+
+    private static List<String> below(CommandSpec parent) {
+        List<String> names = new ArrayList<>();
+        parent.subcommands().values().forEach(line -> {
+            CommandSpec command = line.getCommandSpec();
+            String name = command.qualifiedName().substring("tidemark ".length());
+            names.add(name);
+            command.options().stream()
+                    .flatMap(ReferenceTest::spellings)
+                    .filter(option -> !COMMON.contains(option))
+                    .forEach(option -> names.add(name + " " + option));
+            names.addAll(below(command));
+        });
+        return names;
+    }
+
+    /** The long names of an option, or its short one if it has none. */
+    private static Stream<String> spellings(OptionSpec option) {
+        return Stream.of(option.names()).filter(name -> name.startsWith("--") || name.equals(option.longestName()));
+    }
+
+    @Test
+    void errorsWithTheirStatus() {
+        List<String> inCode = Stream.concat(
+                        Stream.of(Problem.Kind.values()).map(kind -> ProblemJson.of(new Problem(kind, ""))),
+                        Stream.of(HttpProblem.values()).map(kind -> ProblemJson.of(kind, "")))
+                .map(problem -> problem.status() + " " + problem.type().replace("urn:tidemark:problem:", ""))
+                .toList();
+        assertSame(inCode, pairs(Page.of("docs/errors.md"), "status", 1));
+    }
+
+    @Test
+    void reasonsOfGaps() {
+        assertSame(
+                Stream.of(Gap.Reason.values())
+                        .map(reason -> reason.name().toLowerCase(Locale.ROOT))
+                        .toList(),
+                Page.of("docs/guarantees.md").names("reason", 0));
+    }
+
+    @Test
+    void routesAndMessages() {
+        List<String> routes = new ArrayList<>();
+        part("openapi.yaml", "paths")
+                .forEach((path, item) -> item.keySet().stream()
+                        .filter(Set.of("get", "put", "post", "delete")::contains)
+                        .forEach(method -> routes.add(
+                                method.toUpperCase(Locale.ROOT) + " " + path.replace("/v1/streams/{stream}", "…"))));
+        Page page = Page.of("docs/http.md");
+        assertSame(routes, page.names("route", 0));
+        assertSame(part("asyncapi.yaml", "components").get("messages").keySet(), page.names("message", 0));
+    }
+
+    private static Map<String, Map<String, Object>> part(String description, String name) {
+        Map<String, Map<String, Map<String, Object>>> all =
+                new Yaml().load(Page.of("src/main/resources/" + description).text());
+        return all.get(name);
+    }
+
+    /** Sources tell also of the metrics that only a node or a tier has. {@code RecipesIT} checks the suffixes on a server. */
+    @Test
+    void metricsAndHealthChecks() throws IOException {
+        Page page = Page.of("docs/monitoring.md");
+        assertSame(
+                inSources("\"tidemark[._]([a-z._]+)\"").stream()
+                        .map(name -> name.replace('.', '_'))
+                        .toList(),
+                page.names("topic", 1).stream()
+                        .map(name -> name.replaceFirst("_(total|info)$", ""))
+                        .toList());
+        assertSame(inSources("(?:warned|[cC]heck)\\(\\s*\"([a-z]+)\","), page.names("check", 0));
+    }
+
+    private static List<String> inSources(String pattern) throws IOException {
+        try (Stream<Path> health = Files.list(Path.of("src/main/java/dev/tidemark/server/health"))) {
+            return Stream.concat(
+                            health.map(Path::toString), Stream.of("src/main/java/dev/tidemark/cluster/NodeHealth.java"))
+                    .flatMap(file -> Pattern.compile(pattern)
+                            .matcher(Page.of(file).text())
+                            .results())
+                    .map(found -> found.group(1))
+                    .toList();
+        }
+    }
+
+    @Test
+    void limitsThatCanBeSetHaveTheirDefaults() {
+        Page page = Page.of("docs/limits.md");
+        List<String> named = page.names("limit on", 2);
+        assertSame(
+                ConfigurationKey.all().stream()
+                        .filter(key -> key.name().startsWith("limits.") || named.contains(key.name()))
+                        .map(key -> "`" + key.name() + "` " + key.defaultText())
+                        .toList(),
+                page.table("limit on").stream()
+                        .map(row -> row.get(2) + " " + row.get(1).replace(",", ""))
+                        .toList());
+    }
+
+    @Test
+    void fixedLimitsHaveTheirValues() {
+        Map<String, Integer> onPage = new TreeMap<>();
+        Page.of("docs/limits.md")
+                .table("fixed limit on")
+                .forEach(row -> onPage.put(
+                        row.get(0).replaceFirst(",.*", ""),
+                        Integer.valueOf(row.get(1).replace(",", ""))));
+        assertEquals(
+                new TreeMap<>(Map.of(
+                        "nesting of JSON", Limits.JSON_DEPTH_MAX,
+                        "bytes of a stream's name", Limits.STREAM_NAME_BYTES_MAX,
+                        "bytes of a content type", Limits.CONTENT_TYPE_BYTES_MAX,
+                        "bytes of the request line", HttpOptions.REQUEST_LINE_BYTES_MAX,
+                        "events in a tail", Limits.TAIL_MAX,
+                        "events in a JSON page", Limits.READ_JSON_MAX,
+                        "stripes", Math.toIntExact(Setting.STRIPES_MAX))),
+                onPage);
+    }
+
+    @Test
+    void settingsThatAnyPageNamesExist() throws IOException {
+        List<String> keys =
+                ConfigurationKey.all().stream().map(ConfigurationKey::name).toList();
+        Pattern setting =
+                Pattern.compile("`((?:adopt|auth|cluster|http|limits|memory|redis|resp|tier)\\.[a-z_.]+)[`:]");
+        List<String> unknown = Page.all().stream()
+                .filter(page -> !page.file().endsWith("ARCHITECTURE.md"))
+                .flatMap(page -> setting.matcher(page.prose()).results().map(found -> found.group(1)))
+                .filter(name -> keys.stream().noneMatch(key -> key.equals(name) || key.startsWith(name + ".")))
+                .toList();
+        assertEquals(List.of(), unknown);
+    }
+
+    @Test
+    void theReadmesFiguresAreMediansOfOneRun() {
+        String run = Page.of("loadtest/RESULTS.md").text().split("<!-- end of comparison -->", 2)[0];
+        List<String> figures = Page.of("README.md").table("measure").stream()
+                .flatMap(row -> Pattern.compile(" (\\d[\\d,.]*\\d)")
+                        .matcher(" " + row.get(1) + " " + row.get(2))
+                        .results())
+                .map(found -> found.group(1))
+                .toList();
+        assertTrue(figures.size() > 4, figures::toString);
+        assertEquals(
+                List.of(),
+                figures.stream()
+                        .filter(figure -> !run.contains("| " + figure + " ("))
+                        .toList());
+    }
+}
