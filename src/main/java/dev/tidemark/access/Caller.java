@@ -53,7 +53,7 @@ public final class Caller {
             throw new Problem(
                     Problem.Kind.UNAUTHORIZED,
                     token == null
-                            ? "a token is needed here, in the header Authorization: Bearer TOKEN"
+                            ? "a token is needed here, in the header Authorization: Bearer TOKEN; programs other than web pages may also give it as the password of Basic authentication"
                             : "the token isn't valid: " + now.refusal());
         }
         return now.rights();

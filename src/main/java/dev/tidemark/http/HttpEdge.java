@@ -5,6 +5,7 @@ import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.ClientConnection;
+import dev.tidemark.http.exchange.Compressor;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -55,6 +56,7 @@ public final class HttpEdge extends VerticleBase {
     public final AccessControl access;
     public final ClientLimits limits;
     public final HttpFigures figures = new HttpFigures();
+    public final Compressor compressor = new Compressor();
 
     private final BodyMemory bodies;
     private final Admission admission;

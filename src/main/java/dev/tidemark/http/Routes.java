@@ -28,6 +28,7 @@ final class Routes {
     private static final String STREAM = "/v1/streams/[^/]*";
     private static final String APPEND = "append";
     private static final String TAIL = "tail";
+    private static final String WITHOUT_SLASH = "leave out the '/' at the end of the path";
     private static final Pattern WHILE_STOPPING =
             Pattern.compile("/health/(live|ready)|/metrics|" + STREAM + "/subscribe");
     /** All methods in use, in the order in which {@code Allow} lists them. */
@@ -49,10 +50,10 @@ final class Routes {
         StreamRoutes streams = new StreamRoutes(backend.ingest(), reads, backend.folds());
         HealthRoutes server = new HealthRoutes(backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
-        ofStream(TAIL, Right.READ, "/tail", read::tail, HttpMethod.GET, HttpMethod.HEAD);
-        ofStream("read", Right.READ, "/events", read::range, HttpMethod.GET, HttpMethod.HEAD);
+        ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
+        ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
-        ofStream("event", Right.READ, "/events/[^/]*", read::event, HttpMethod.GET, HttpMethod.HEAD);
+        ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
         plain("seam", Right.READ, "/seam", streams::seam, HttpMethod.GET, HttpMethod.HEAD);
         plain("audit", Right.READ, "/audit", streams::audit, HttpMethod.GET, HttpMethod.HEAD);
         plain("fold", Right.ADMIN, "/fold", streams::fold, HttpMethod.POST);
@@ -73,6 +74,20 @@ final class Routes {
         at("home", "/", server::home, HttpMethod.GET, HttpMethod.HEAD);
         router.errorHandler(404, context -> run(this::noRoute));
         router.errorHandler(405, context -> run(this::otherMethod));
+    }
+
+    private static BiConsumer<Exchange, StreamName> compressed(BiConsumer<Exchange, StreamName> handler) {
+        return (exchange, stream) -> {
+            exchange.compressible = true;
+            handler.accept(exchange, stream);
+        };
+    }
+
+    private void event(Exchange exchange, StreamName stream) {
+        if (exchange.target.path().endsWith("/")) {
+            throw Problem.badParameter("id", "the event's id is missing; to read a range, " + WITHOUT_SLASH);
+        }
+        read.event(exchange, stream);
     }
 
     /** Adds a route below a stream that takes no parameters. */
@@ -117,6 +132,7 @@ final class Routes {
         HttpMethod method = exchange.request.method();
         if (method.equals(HttpMethod.GET) && exchange.target.isBelowStream("/tail")) {
             exchange.route = TAIL;
+            exchange.compressible = true;
             read.tail(exchange, exchange.permitted(Right.READ));
         } else if (method.equals(HttpMethod.POST) && exchange.target.isBelowStream("/events")) {
             exchange.route = APPEND;
@@ -158,29 +174,39 @@ final class Routes {
             allow(exchange, METHODS);
             return;
         }
+        String nothing = "there is nothing at " + Problem.quote(path);
+        if (isRouteWithSlash(path)) {
+            throw Problem.notFound(nothing + "; " + WITHOUT_SLASH);
+        }
         var unused = exchange.target.stream();
-        throw Problem.notFound(
-                "there is nothing at " + Problem.quote(path) + "; a '/' in a stream's name is written %2F");
+        throw Problem.notFound(nothing + "; a '/' in a stream's name is written %2F, and a proxy must not decode that");
+    }
+
+    private boolean isRouteWithSlash(String path) {
+        return path.endsWith("/")
+                && !methodsAt(path.substring(0, path.length() - 1)).isEmpty();
     }
 
     private void otherMethod(Exchange exchange) {
-        String path = exchange.target.path();
-        List<HttpMethod> allowed = METHODS.stream()
+        allow(exchange, methodsAt(exchange.target.path()));
+    }
+
+    private List<HttpMethod> methodsAt(String path) {
+        return METHODS.stream()
                 .filter(method -> router.getRoutes().stream()
                         .anyMatch(route -> route.methods().contains(method) && path.matches(route.getName())))
                 .toList();
-        allow(exchange, allowed);
     }
 
     /** Answers {@code OPTIONS} with the allowed methods, and refuses any other method. */
-    private static void allow(Exchange exchange, List<HttpMethod> methods) {
+    private void allow(Exchange exchange, List<HttpMethod> methods) {
         String allowed = methods.stream().map(HttpMethod::name).collect(Collectors.joining(", ")) + ", OPTIONS";
         exchange.response.putHeader("allow", allowed);
         if (!exchange.request.method().equals(HttpMethod.OPTIONS)) {
             throw new Problem(
                     Kind.METHOD_NOT_ALLOWED,
                     "method " + Problem.quote(exchange.request.method().name()) + " isn't allowed here; allowed are "
-                            + allowed);
+                            + allowed + (isRouteWithSlash(exchange.target.path()) ? "; or " + WITHOUT_SLASH : ""));
         }
         exchange.empty(204);
     }

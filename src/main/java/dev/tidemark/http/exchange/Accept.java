@@ -52,7 +52,7 @@ public enum Accept {
         return best;
     }
 
-    private static double quality(String range) {
+    static double quality(String range) {
         Matcher quality = QUALITY.matcher(range);
         try {
             return quality.find() ? Double.parseDouble(quality.group(1)) : 1;

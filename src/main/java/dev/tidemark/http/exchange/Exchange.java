@@ -35,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * with in one place. Used on the connection's event loop.
  */
 public final class Exchange {
-    private static final String BEARER = "Bearer ";
-    private static final String BEARER_PROTOCOL = "bearer.";
     private static final CharSequence PROBLEM = HttpHeaders.createOptimized(ProblemJson.MEDIA_TYPE);
     private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
     private static final CharSequence NOSNIFF_NAME = HttpHeaders.createOptimized("x-content-type-options");
@@ -61,12 +59,17 @@ public final class Exchange {
     /** Set in a cluster, where the stream may leave this node before the request is answered. */
     public @Nullable Detour detour;
 
+    /** True if the answer is compressed for a client that asks, unless it is small or a subscription. */
+    public boolean compressible;
+
     private final HttpEdge edge;
     private final Thread eventLoop = Thread.currentThread();
     private final Context context = Vertx.currentContext();
 
     /** True if the answer is written in pieces. */
     private boolean begun;
+
+    private @Nullable GzipAnswer gzip;
 
     /** Another way to an answer. */
     public interface Detour {
@@ -99,24 +102,8 @@ public final class Exchange {
         return edge.access.isOpen() ? edge.access.caller(null) : peer.caller(edge.access, shownToken());
     }
 
-    /**
-     * The token of the {@code Authorization} header, or for browsers, which can't set that on a WebSocket, of a subprotocol
-     * {@code bearer.TOKEN}; null if there is none.
-     */
     private @Nullable String shownToken() {
-        String header = onlyHeader("Authorization");
-        if (header != null) {
-            return header.regionMatches(true, 0, BEARER, 0, BEARER.length())
-                    ? header.substring(BEARER.length()).strip()
-                    : "";
-        }
-        String offered = request.getHeader("Sec-WebSocket-Protocol");
-        for (String protocol : offered == null ? new String[0] : offered.split(",")) {
-            if (protocol.strip().startsWith(BEARER_PROTOCOL)) {
-                return protocol.strip().substring(BEARER_PROTOCOL.length());
-            }
-        }
-        return null;
+        return ShownToken.of(onlyHeader("Authorization"), request.getHeader("Sec-WebSocket-Protocol"));
     }
 
     /**
@@ -215,7 +202,13 @@ public final class Exchange {
     public void answer(int status, CharSequence contentType, Buffer content) {
         if (!answered()) {
             head(status, contentType);
-            var unused = end(content);
+            GzipAnswer packed =
+                    compressible && status == 200 && GzipAnswer.suits(contentType) ? compress(content.length()) : null;
+            if (packed == null) {
+                var unused = end(content);
+            } else {
+                packed.end(content.getBytes(), content.length());
+            }
         }
     }
 
@@ -239,8 +232,13 @@ public final class Exchange {
             answer(200, Accept.JSON.mediaType, BufferInternal.buffer(Unpooled.wrappedBuffer(copy)));
         } else if (!answered()) {
             head(200, Accept.JSON.mediaType);
-            ByteBuf copy = peer.channel.alloc().directBuffer(content.length());
-            send(copy.writeBytes(content.array(), 0, content.length()), this::end);
+            GzipAnswer packed = compress(content.length());
+            if (packed == null) {
+                ByteBuf copy = peer.channel.alloc().directBuffer(content.length());
+                send(copy.writeBytes(content.array(), 0, content.length()), this::end);
+            } else {
+                packed.end(Arrays.copyOf(content.array(), content.length()), content.length());
+            }
         }
     }
 
@@ -262,6 +260,13 @@ public final class Exchange {
         headers.set(HttpHeaders.CONTENT_TYPE, contentType);
         headers.set(HttpHeaders.CACHE_CONTROL, NO_STORE);
         headers.set(NOSNIFF_NAME, NOSNIFF);
+    }
+
+    /** Decides once, because the head of an answer may be set twice. */
+    private @Nullable GzipAnswer compress(long length) {
+        boolean may = compressible;
+        compressible = false;
+        return may ? GzipAnswer.begin(this, edge.compressor, length) : null;
     }
 
     private Future<Void> end(Buffer content) {
@@ -286,10 +291,13 @@ public final class Exchange {
         }
         begun = true;
         head(200, form.mediaType);
-        if (length >= 0) {
-            response.headers().set(HttpHeaders.CONTENT_LENGTH, Long.toString(length));
+        gzip = form == Accept.EVENT_STREAM ? null : compress(length);
+        if (gzip == null) {
+            if (length >= 0) {
+                response.headers().set(HttpHeaders.CONTENT_LENGTH, Long.toString(length));
+            }
+            frame(length < 0 && !isHead());
         }
-        frame(length < 0 && !isHead());
         if (isHead()) {
             response.end();
             return false;
@@ -320,9 +328,21 @@ public final class Exchange {
         if (answered() || (!begun && !begin(form, -1))) {
             return;
         }
+        write(piece, () -> whenWritable(next));
+    }
+
+    private void write(JsonOut piece, Runnable then) {
+        if (gzip != null) {
+            gzip.write(piece.array(), piece.length(), then);
+            return;
+        }
         if (piece.length() > 0) {
             response.write(piece.buffer());
         }
+        then.run();
+    }
+
+    private void whenWritable(Runnable next) {
         if (response.writeQueueFull()) {
             response.drainHandler(v -> {
                 response.drainHandler(null);
@@ -335,11 +355,18 @@ public final class Exchange {
 
     /** Ends an answer with its last piece, which may be the whole. */
     public void last(Accept form, JsonOut piece) {
-        if (isAnswering()) {
+        if (gzip != null) {
+            gzip.end(piece.array(), piece.length());
+        } else if (isAnswering()) {
             response.end(piece.buffer());
         } else {
             answer(200, form.mediaType, piece.buffer());
         }
+    }
+
+    /** Writes a last piece, and closes the connection without ending the answer. So the client sees that it isn't complete. */
+    public void breakOff(JsonOut piece) {
+        write(piece, peer::close);
     }
 
     /** Writes a piece that may lie outside the heap. It is released when the socket has taken it. */

@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.List;
@@ -54,6 +55,10 @@ final class ForwardedHeaders {
     void write(Exchange exchange, MultiMap to) {
         copy(exchange.request.headers(), to);
         DONE.forEach(to::remove);
+        if (exchange.request.version() == HttpVersion.HTTP_1_0) {
+            // Such a client tells a whole answer only by its length, which a compressed one lacks.
+            to.remove(HttpHeaders.ACCEPT_ENCODING);
+        }
         to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, exchange.peer.identity());
     }
 

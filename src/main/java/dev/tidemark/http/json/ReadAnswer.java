@@ -236,9 +236,6 @@ public final class ReadAnswer {
             exchange.guard(() -> finish(false));
             return;
         }
-        if (control) {
-            exchange.response.write(problem.message(cursor).ascii("\n").buffer());
-        }
-        exchange.peer.close();
+        exchange.breakOff(control ? problem.message(cursor).ascii("\n") : new JsonOut(0));
     }
 }
