@@ -46,7 +46,9 @@ export const streamPath = (stream, below = '') => `v1/streams/${encodeURICompone
 export async function ask(path, options = {}) {
   for (;;) {
     const sent = token();
-    const headers = { ...options.headers, ...(sent && { Authorization: `Bearer ${sent}` }) };
+    // Lets the server notice a proxy that has decoded a slash in the stream's name.
+    const meant = path.match(/^v1\/streams\/([^/?]*%2F[^/?]*)/)?.[1];
+    const headers = { ...options.headers, ...(meant && { 'Tidemark-Stream': meant }), ...(sent && { Authorization: `Bearer ${sent}` }) };
     const answer = await fetch(url(path), { ...options, headers }).catch(() => {
       throw new Error('The server doesn’t answer.');
     });

@@ -83,6 +83,7 @@ function tokenDialog() {
   </div>`;
 }
 
+document.getElementById('unstarted').remove();
 addEventListener('hashchange', open);
 addEventListener('token', draw);
 watchHealth(draw);

@@ -12,13 +12,26 @@ export function apart(text) {
   if (data < 0) {
     const all = JSON.parse(text);
     const { text: plain, base64, ...message } = all;
-    return plain === undefined && base64 === undefined ? all : { ...message, payload: (plain ?? base64).slice(0, SHOWN) };
+    return plain === undefined && base64 === undefined ? all : { ...message, payload: (plain ?? shownOf(base64, all.content_type)).slice(0, SHOWN) };
   }
   const start = data + DATA.length;
   return {
     ...JSON.parse(`${text.slice(0, data)}}`),
     payload: text.slice(start, Math.min(start + SHOWN, text.length - 1)),
   };
+}
+
+/**
+ * Text that isn't UTF-8 comes as base64. It is shown as text, with U+FFFD for each bad byte.
+ *
+ * @param {string} base64
+ * @param {string} [type] the event's media type
+ */
+function shownOf(base64, type) {
+  if (!/^text\//i.test(type)) {
+    return base64;
+  }
+  return new TextDecoder().decode(Uint8Array.from(atob(base64.slice(0, 8 * SHOWN)), char => char.charCodeAt(0)));
 }
 
 /** The same JSON on many lines. Numbers, strings and the order of fields stay as they are. The text may be cut, also within a string. */

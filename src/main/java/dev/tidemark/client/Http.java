@@ -118,6 +118,10 @@ final class Http {
                 .append(encode(value)));
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create(address.toString())).version(HttpClient.Version.HTTP_1_1);
+        if (path.length > 1 && path[0].equals("streams") && path[1].contains("/")) {
+            // Lets the server notice a proxy that has decoded the slash.
+            request.header("Tidemark-Stream", encode(path[1]));
+        }
         return token == null ? request : request.header("Authorization", "Bearer " + token);
     }
 

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.exchange.ShownToken;
 import io.netty.util.NetUtil;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +38,11 @@ final class Admission {
     private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
     private static final String PREFLIGHT_METHODS = "GET, HEAD, PUT, POST, DELETE";
     private static final String PREFLIGHT_HEADERS = "Content-Type, Content-Encoding, Accept, Authorization, Event-Time,"
-            + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID";
+            + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID, "
+            + MeantStream.HEADER;
+    /** The attributes of a CloudEvent, whose names are free. */
+    private static final Pattern CLOUD_EVENT_HEADER = Pattern.compile("(?i)\\bce-[a-z0-9]+");
+
     private static final String EXPOSED_HEADERS = "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time";
 
     private static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
@@ -86,6 +93,7 @@ final class Admission {
         checkHosts(exchange, host);
         checkOrigin(exchange, host);
         checkUse(exchange);
+        MeantStream.check(exchange);
         String expected = exchange.request.getHeader(HttpHeaders.EXPECT);
         if (exchange.body.expectsContinue() && !"100-continue".equalsIgnoreCase(expected)) {
             exchange.refuse(ProblemJson.of(HttpProblem.EXPECTATION_FAILED, "allowed is Expect: 100-continue"));
@@ -151,19 +159,33 @@ final class Admission {
         String site = exchange.request.getHeader(FETCH_SITE);
         if (origin != null) {
             String normal = normalOriginOrNull(origin);
-            String scheme = exchange.request.isSSL() ? "https://" : "http://";
-            if (host == null || normal == null || !normal.equals(normalOriginOrNull(scheme + host))) {
+            if (host == null || normal == null || !isOwn(normal, host, exchange.request.isSSL())) {
                 allowForeign(exchange, origin, normal);
             }
         } else if (isImageOfAllowedPage(exchange)) {
             // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. The route goes by it, also on another
             // node.
             exchange.request.headers().set(FETCH_DESTINATION, "image");
+            dropPassword(exchange);
         } else if (site != null && !site.equals("same-origin") && !site.equals("none") && !opensAPage(exchange)) {
             throw new Problem(
                     Kind.FORBIDDEN,
                     "a page of another origin asks for this (Sec-Fetch-Site: " + Problem.quote(site)
                             + "); pages listed in http.allowed_origins may, by fetch");
+        }
+    }
+
+    /** True if the page came from the host that is asked. A page of HTTPS reaches a plain server through a proxy that ends TLS. */
+    private static boolean isOwn(String origin, String host, boolean tls) {
+        return origin.equals(normalOriginOrNull("https://" + host))
+                || (!tls && origin.equals(normalOriginOrNull("http://" + host)));
+    }
+
+    /** Keeps a page of another origin from using a password that the browser remembers and adds by itself. */
+    private static void dropPassword(Exchange exchange) {
+        String authorization = exchange.onlyHeader("Authorization");
+        if (authorization != null && ShownToken.isBasic(authorization)) {
+            exchange.request.headers().remove(HttpHeaders.AUTHORIZATION);
         }
     }
 
@@ -184,15 +206,22 @@ final class Admission {
     private void allowForeign(Exchange exchange, String origin, @Nullable String normal) {
         if (normal == null || !allowedOrigins.contains(normal)) {
             String shown = Problem.quote(origin);
-            throw foreign("pages of the origin '" + shown + "' aren't allowed; "
-                    + (normal == null
-                            ? "serve the page over HTTP, and list its origin in http.allowed_origins"
-                            : "http.allowed_origins: ['" + shown + "'] would allow them"));
+            throw foreign(
+                    "pages of the origin '" + shown + "' aren't allowed; "
+                            + (normal == null
+                                    ? "serve the page over HTTP, and list its origin in http.allowed_origins"
+                                    : "http.allowed_origins: ['" + shown
+                                            + "'] would allow them; for this server's own pages, a proxy must pass on the Host header with its port"));
         }
         var headers = exchange.response.headers();
         headers.set("access-control-allow-origin", origin);
         headers.set("access-control-expose-headers", EXPOSED_HEADERS);
         headers.set(HttpHeaders.VARY, "Origin");
+        if (exchange.target.isBelowStream("/events") && !exchange.onlyReads()) {
+            // A beacon always asks to send credentials. None of them counts as a token.
+            headers.set("access-control-allow-credentials", "true");
+        }
+        dropPassword(exchange);
     }
 
     /** The refusal of a host or an origin. Each is logged once, because a browser doesn't show its user or the page why. */
@@ -245,7 +274,13 @@ final class Admission {
         if (preflight) {
             var headers = exchange.response.headers();
             headers.set("access-control-allow-methods", PREFLIGHT_METHODS);
-            headers.set("access-control-allow-headers", PREFLIGHT_HEADERS);
+            String asked = String.valueOf(exchange.request.getHeader("access-control-request-headers"));
+            String attributes = CLOUD_EVENT_HEADER
+                    .matcher(asked)
+                    .results()
+                    .map(name -> ", " + name.group())
+                    .collect(Collectors.joining());
+            headers.set("access-control-allow-headers", PREFLIGHT_HEADERS + attributes);
             headers.set("access-control-max-age", "600");
             exchange.empty(204);
         }

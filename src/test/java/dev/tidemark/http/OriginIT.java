@@ -89,11 +89,32 @@ class OriginIT {
     }
 
     @Test
+    void ourOwnPagePassesThroughAProxyThatEndsTls() throws Exception {
+        assertEquals(200, statusWithOrigin("GET", "https://localhost"));
+    }
+
+    @Test
+    void onlyAnAppendMayComeWithCredentials() throws Exception {
+        String page = "Origin: https://app.example.org";
+        String allows = "access-control-allow-credentials";
+        var preflight = edge.ask(
+                "OPTIONS",
+                "/v1/streams/s/events",
+                page,
+                "Access-Control-Request-Method: POST",
+                "Access-Control-Request-Headers: ce-id,ce-myextension,x-other");
+        assertEquals("true", preflight.header(allows));
+        assertTrue(preflight.header("access-control-allow-headers").endsWith(", ce-id, ce-myextension"));
+        assertEquals("", edge.get("/v1/streams/s/events", page).header(allows));
+        assertEquals("", edge.ask("DELETE", "/v1/streams/s", page).header(allows));
+    }
+
+    @Test
     void foreignOriginsAreRefusedOnEveryMethod() throws Exception {
         for (String origin : List.of(
                 "null",
                 "http://evil.example",
-                "https://localhost",
+                "https://localhost:3000",
                 "http://localhost:3000",
                 "http://127.0.0.1",
                 "https://app.example.org.evil.example",

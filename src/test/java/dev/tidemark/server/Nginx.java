@@ -10,15 +10,39 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** An nginx in front of a server, configured as its documentation says for WebSocket and otherwise by its defaults. */
+/** An nginx in front of a server. */
 final class Nginx implements AutoCloseable {
     private final Process process;
     private final int port;
 
-    /** @param timeouts directives besides the defaults, such as {@code proxy_read_timeout 3s;} */
+    /**
+     * Configured as nginx's documentation says for WebSocket.
+     *
+     * @param timeouts directives besides the defaults, such as {@code proxy_read_timeout 3s;}
+     */
     Nginx(Path dir, String server, String timeouts) throws IOException {
+        this(dir, """
+                map $http_upgrade $connection_upgrade {
+                  default upgrade;
+                  '' close;
+                }
+                server {
+                  listen 80;
+                  location / {
+                    proxy_pass %s;
+                    proxy_http_version 1.1;
+                    proxy_set_header Upgrade $http_upgrade;
+                    proxy_set_header Connection $connection_upgrade;
+                    %s
+                  }
+                }
+                """.formatted(server, timeouts));
+    }
+
+    /** @param http the inside of the section {@code http}; a free port takes the place of its {@code listen 80} */
+    Nginx(Path dir, String http) throws IOException {
         String nginx = Program.NGINX.path();
-        Path home = Files.createDirectories(dir.resolve("nginx"));
+        Path home = Files.createTempDirectory(Files.createDirectories(dir), "nginx");
         port = freePort();
         Files.writeString(home.resolve("nginx.conf"), """
                 daemon off;
@@ -33,25 +57,10 @@ final class Nginx implements AutoCloseable {
                   fastcgi_temp_path HOME/fastcgi;
                   uwsgi_temp_path HOME/uwsgi;
                   scgi_temp_path HOME/scgi;
-                  map $http_upgrade $connection_upgrade {
-                    default upgrade;
-                    '' close;
-                  }
-                  server {
-                    listen 127.0.0.1:PORT;
-                    location / {
-                      proxy_pass SERVER;
-                      proxy_http_version 1.1;
-                      proxy_set_header Upgrade $http_upgrade;
-                      proxy_set_header Connection $connection_upgrade;
-                      TIMEOUTS
-                    }
-                  }
+                  %s
                 }
                 """.replace("HOME", home.toString())
-                .replace("PORT", Integer.toString(port))
-                .replace("SERVER", server)
-                .replace("TIMEOUTS", timeouts));
+                .formatted(http.replace("listen 80", "listen 127.0.0.1:" + port)));
         process = new ProcessBuilder(
                         nginx,
                         "-p",

@@ -50,6 +50,8 @@ class OtherPagesIT {
         return List.of(
                 "http://localhost:" + port(),
                 "HTTP://LOCALHOST:" + port(),
+                // Through a proxy that ends TLS.
+                "https://localhost:" + port(),
                 ALLOWED,
                 ALLOWED + ":443",
                 "http://other.example:8080");
@@ -73,7 +75,8 @@ class OtherPagesIT {
                 // Ours on another port or scheme.
                 "http://localhost",
                 "http://localhost:1",
-                "https://localhost:" + port(),
+                "https://localhost",
+                "ftp://localhost:" + port(),
                 "http://localhost.evil.example:" + port(),
                 "http://127.0.0.1:" + port());
     }
