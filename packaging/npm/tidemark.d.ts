@@ -14,7 +14,7 @@ export interface TidemarkEvent<T = any> {
   /** The event came after its time was final. */
   late?: true;
   data: T;
-  /** The exact text of the payload, also if that is no JSON. `JSON.parse` rounds numbers above 2^53. */
+  /** The exact text of the payload, also if that is no JSON; bytes of text that aren't UTF-8 become U+FFFD. `JSON.parse` rounds numbers above 2^53. */
   raw?: string;
   text?: string;
   base64?: string;
@@ -32,11 +32,16 @@ export interface Gap {
 
 /** The server's reason for a refusal, or an error of the network, which has none of these fields. */
 export interface Problem {
+  type?: string;
   title?: string;
   status?: number;
   detail?: string;
   retryable?: boolean;
   message?: string;
+  /** After an append: `unknown` if the events may have been stored. */
+  stored?: 'no' | 'unknown';
+  /** With `awaitHandler`: the failure of the handler. */
+  cause?: unknown;
 }
 
 export interface ServerOptions {
@@ -55,12 +60,35 @@ export interface FollowOptions extends ReadOptions {
   after?: 'earliest' | 'latest' | (string & {});
   /** Begin with the newest so many events instead. */
   tail?: number;
+  /**
+   * Wait for the promise of `onEvent` or `onGap` before the cursor moves and the next event comes. If the handler fails, the subscription
+   * ends with the cursor before that event.
+   */
+  awaitHandler?: boolean;
+  /** Wait for a stream that doesn't exist, and then begin with its first event. */
+  wait?: boolean;
   /** By default a WebSocket, or Server-Sent Events where WebSockets are blocked. */
   transport?: 'websocket' | 'sse';
   /** Told when events are missing. By default, a warning in the console. */
   onGap?: (gap: Gap) => void;
   /** `open`: history comes; `live`: it is all there; `waiting`: connects again soon; `ended`: never does. */
   onState?: (state: 'open' | 'live' | 'waiting' | 'ended', problem?: Problem) => void;
+}
+
+export interface AppendOptions extends ServerOptions {
+  /** No further try begins after this time. 30,000 by default, and 0 for a single try. */
+  deadlineMs?: number;
+  /** Lets the request outlive its page, as a beacon does. Browsers allow 64 kB. */
+  keepalive?: boolean;
+}
+
+export interface Appended {
+  count: number;
+  first: string;
+  last: string;
+  cursor: string;
+  /** An earlier try had stored the events. */
+  duplicate: boolean;
 }
 
 export interface Subscription {
@@ -72,8 +100,11 @@ export interface Subscription {
 /** Calls `onEvent` for each event of a stream, in order, each one once, over any break of the connection. */
 export function follow<T = any>(stream: string, onEvent: (event: TidemarkEvent<T>) => void, options?: FollowOptions): Subscription;
 
-/** Appends one event, which may be any JSON value. Rejects with a {@link Problem} if it wasn't stored, or if nobody knows because the connection broke. */
-export function append(stream: string, value: unknown, options?: ServerOptions): Promise<{ first: string; last: string; cursor: string }>;
+/** Appends one event, which may be any JSON value. Tries again, and stores it once. Rejects with a {@link Problem} that has `stored`. */
+export function append(stream: string, value: unknown, options?: AppendOptions): Promise<Appended>;
+
+/** Appends 1 to 10,000 events next to each other, all or none. Tries again and fails as {@link append} does. */
+export function appendAll(stream: string, values: Iterable<unknown>, options?: AppendOptions): Promise<Appended>;
 
 /** Gets the newest events, oldest first. */
 export function tail<T = any>(stream: string, n?: number, options?: ReadOptions): Promise<{ events: TidemarkEvent<T>[]; complete: boolean; cursor: string }>;

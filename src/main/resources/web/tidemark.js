@@ -14,16 +14,37 @@ const FIRST_PAUSE_MS = 250;
 const LAST_PAUSE_MS = 10_000;
 /** The server writes at least every 15 seconds. A connection that is silent for longer than this is dead. */
 const SILENCE_MS = 20_000;
+/** Pause between two looks for a stream that doesn't exist. */
+const LOOK_MS = 1_000;
+/** Characters of messages that may wait for a handler. Above this the connection is cut, and made again when the handler has caught up. */
+const BACKLOG_CHARS_MAX = 2 << 20;
+
+const APPEND_DEADLINE_MS = 30_000;
+/** One try of an append waits this long for its answer, and longer by the time that a slow line takes for the body. */
+const ANSWER_MS = 10_000;
+const SLOW_CHARS_PER_MS = 10;
+/** Appends under way to one server. Further ones wait for their turn. */
+const PRODUCERS_MAX = 64;
+
+/** Connections that a browser opens to one server over HTTP/1.1, for all tabs together. Each event stream keeps one. */
+const BROWSER_CONNECTIONS = 6;
+/** Time without an answer after which a request may be stuck behind event streams. */
+const STUCK_MS = 2_000;
+const PROBLEM = 'urn:tidemark:problem:';
+const NO_CONNECTION = `${PROBLEM}too_many_event_streams`;
 
 /**
  * Calls `onEvent` for each event of a stream, in order, each one once. Goes on after the last event whenever the connection breaks or the
  * server restarts, until `close()` is called or the server says that it makes no sense, for example because the stream was deleted.
  *
  * @param {string} stream name of the stream
- * @param {(event: object) => void} onEvent
+ * @param {(event: object) => unknown} onEvent
  * @param {object} [options]
  * @param {string} [options.after] begin after this cursor or event id; also `earliest`, or `latest`, which is the default
  * @param {number} [options.tail] begin with the newest so many events instead
+ * @param {boolean} [options.awaitHandler] wait for the promise of `onEvent` or `onGap` before the cursor moves and the next event comes. If
+ *     the handler fails, the subscription ends with the cursor before that event, and `onState` gets the failure as the problem's `cause`
+ * @param {boolean} [options.wait] wait for a stream that doesn't exist, and then begin with its first event
  * @param {string} [options.url] address of the server
  * @param {string} [options.token]
  * @param {'live' | 'sealed'} [options.view]
@@ -34,16 +55,33 @@ const SILENCE_MS = 20_000;
  * @returns {{cursor: string | undefined, close: () => void}} `cursor` is the place to resume from, as `after`, on another day
  */
 export function follow(stream, onEvent, options = {}) {
-  const { tail, url, token, view, transport } = options;
+  const { tail, url, token, view, transport, awaitHandler, wait } = options;
   const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
   const onState = options.onState ?? ((state, problem) => {
     if (state === 'ended') console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
+    else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
   });
-  const subscription = { cursor: options.after, close: () => disconnect() };
+  const subscription = { cursor: options.after, close: () => { closed = true; disconnect(); } };
+  const backlog = inOrder();
   /** Ends the connection or the pause before the next one. */
   let disconnect = () => {};
+  let closed = false;
+  let greeted = false;
+  let wasFull = false;
   let failures = 0;
   let socketsWork = false;
+
+  /** Runs a step at once, or with `awaitHandler` behind the steps before it. */
+  function inTurn(step, chars) {
+    if (awaitHandler) backlog.add(() => closed || step(), chars);
+    else step();
+  }
+
+  function end(problem) {
+    if (closed) return;
+    subscription.close();
+    tell(onState, 'ended', problem);
+  }
 
   function connect() {
     const trySocket = socketsWork || (failures % 2 === 0 && typeof WebSocket === 'function');
@@ -51,47 +89,75 @@ export function follow(stream, onEvent, options = {}) {
     const start = subscription.cursor ? { after: subscription.cursor } : { tail };
     const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', { ...start, view });
     let heard = true;
+    let answered = false;
     let problem;
 
     const receive = text => {
       const message = parse(text);
-      heard = true;
-      subscription.cursor = message.cursor ?? subscription.cursor;
-      switch (message.type ?? 'event') {
-        case 'event': return tell(onEvent, message);
-        case 'gap': return tell(onGap, message);
-        case 'caught_up': return tell(onState, 'live');
-        case 'fell_behind': return tell(onState, 'open');
-        case 'error': problem = message; return;
-        case 'hello':
-          failures = 0;
-          socketsWork ||= bySocket;
-          tell(onState, 'open');
+      heard = answered = true;
+      if (message.type === 'error') problem = message;
+      if (message.type === 'hello') {
+        if (message.stream !== stream && stream.includes?.('/')) return end(renamed(stream, message.stream));
+        failures = 0;
+        greeted = true;
+        socketsWork ||= bySocket;
+      }
+      inTurn(() => deliver(message), text.length);
+      if (backlog.chars > BACKLOG_CHARS_MAX) {
+        disconnect();
+        inTurn(connect, 0);
       }
     };
 
     const lost = failure => {
       disconnect();
-      problem ??= failure;
-      if (problem?.retryable === false && problem.status < 500) {
-        tell(onState, 'ended', problem);
-        return;
-      }
-      const pause = Math.min(FIRST_PAUSE_MS * 2 ** failures++, LAST_PAUSE_MS) * (0.5 + Math.random() / 2);
-      const timer = setTimeout(connect, problem?.retry_after_ms ?? pause);
-      disconnect = () => clearTimeout(timer);
-      tell(onState, 'waiting', problem);
+      inTurn(() => reconnect(problem ?? failure), 0);
     };
 
     const cut = (bySocket ? openSocket : openEventStream)(address, token, receive, lost);
     const watch = setInterval(() => {
-      if (!heard) lost();
+      if (!heard) lost(bySocket || answered || !globalThis.location ? undefined : noConnection("the server doesn't answer, or other tabs"));
       heard = false;
     }, SILENCE_MS);
     disconnect = () => {
+      disconnect = () => {};
       clearInterval(watch);
       cut();
     };
+  }
+
+  /** Hands a message to the program, and moves the cursor. */
+  function deliver(message) {
+    const type = message.type ?? 'event';
+    const handler = { event: onEvent, gap: onGap }[type];
+    const state = { hello: 'open', caught_up: 'live', fell_behind: 'open' }[type];
+    const move = () => { subscription.cursor = message.cursor ?? subscription.cursor; };
+    if (handler && awaitHandler) {
+      return (async () => handler(message))().then(move, cause => {
+        const detail = `the handler failed at ${message.id ?? 'a gap'}: ${cause?.message ?? cause}`;
+        end({ type: `${PROBLEM}handler_failed`, title: 'Handler failed', detail, retryable: false, cause });
+      });
+    }
+    move();
+    if (handler) tell(handler, message);
+    if (state) tell(onState, state);
+  }
+
+  /** Connects again after a pause, or ends if that makes no sense. */
+  function reconnect(problem) {
+    const awaited = wait && !greeted && problem?.status === 404 && problem.detail?.startsWith('there is no stream');
+    // A subscription that has worked goes on trying, and one that may use a WebSocket tries that first.
+    const crowdedOut = problem?.full && !greeted && (transport || wasFull);
+    wasFull ||= problem?.full;
+    if (crowdedOut || (!awaited && problem?.retryable === false && problem.status < 500)) return end(problem);
+    if (awaited) {
+      failures = 0;
+      // All that the stream will have is newer than this call.
+      if ((subscription.cursor || 'latest') === 'latest') subscription.cursor = 'earliest';
+    }
+    const timer = setTimeout(connect, awaited ? LOOK_MS : problem?.retry_after_ms ?? pauseMs(failures++));
+    disconnect = () => clearTimeout(timer);
+    tell(onState, 'waiting', problem);
   }
 
   connect();
@@ -99,20 +165,36 @@ export function follow(stream, onEvent, options = {}) {
 }
 
 /**
- * Appends one event, which may be any JSON value. Rejects if the event wasn't stored, or if nobody knows because the connection broke.
+ * @typedef {object} AppendOptions
+ * @property {string} [url] address of the server
+ * @property {string} [token]
+ * @property {number} [deadlineMs] no further try begins after this time; 30,000 by default, and 0 for a single try
+ * @property {boolean} [keepalive] lets the request outlive its page, as a beacon does; browsers allow 64 kB
+ */
+
+/**
+ * Appends one event, which may be any JSON value. Tries again after a failure that may pass, and the event is stored once however often it
+ * is sent. The error of a rejection has `stored`: `no`, or `unknown` if the event may have been stored.
  *
  * @param {string} stream
  * @param {unknown} value
- * @param {{url?: string, token?: string}} [options]
+ * @param {AppendOptions} [options]
  * @returns {Promise<object>} the server's answer, with the `cursor` after the event
  */
-export async function append(stream, value, { url, token } = {}) {
-  const answer = await ask(addressOf(url, stream, 'events'), token, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify(value),
-  });
-  return answer.json();
+export function append(stream, value, options = {}) {
+  return store(stream, 'application/json', () => JSON.stringify(value), options);
+}
+
+/**
+ * Appends events next to each other, all or none. Tries again and fails as `append` does.
+ *
+ * @param {string} stream
+ * @param {Iterable<unknown>} values 1 to 10,000 JSON values, together at most 16 MiB (the server's defaults)
+ * @param {AppendOptions} [options]
+ * @returns {Promise<object>} the server's answer, with `count` and the `cursor` after the last event
+ */
+export function appendAll(stream, values, options = {}) {
+  return store(stream, 'application/x-ndjson', () => linesOf(values), options);
 }
 
 /**
@@ -131,6 +213,186 @@ export async function tail(stream, n = 10, { url, token, view } = {}) {
   return { events, complete, cursor };
 }
 
+// ---- appends
+
+/**
+ * @param {Iterable<unknown>} values
+ * @returns {string} one line of JSON for each value
+ */
+function linesOf(values) {
+  if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
+  const lines = Array.from(values, value => JSON.stringify(value));
+  if (lines.length === 0) throw new RangeError('there is nothing to append');
+  if (lines.includes(undefined)) throw new TypeError(`the value at index ${lines.indexOf(undefined)} isn't JSON`);
+  return lines.join('\n');
+}
+
+/**
+ * Sends an append until it is stored, refused for good, or out of time.
+ *
+ * @param {string} stream
+ * @param {string} type media type of the body
+ * @param {() => string} encode makes the body
+ * @param {AppendOptions} options
+ * @returns {Promise<object>}
+ */
+async function store(stream, type, encode, { url, token, deadlineMs = APPEND_DEADLINE_MS, keepalive }) {
+  const until = Date.now() + deadlineMs;
+  let stored = 'no';
+  let producer;
+  try {
+    const address = addressOf(url, stream, 'events');
+    const body = encode();
+    producer = await takeProducer(address.origin);
+    // Each append has an epoch of its own. So the server also refuses a late copy of an append that was given up.
+    let identity = { 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+    for (let failures = 0; ; failures++) {
+      try {
+        const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil((body?.length ?? 0) / SLOW_CHARS_PER_MS));
+        const headers = { 'Content-Type': type, ...identity };
+        return await (await ask(address, token, { method: 'POST', headers, body, signal, keepalive })).json();
+      } catch (failure) {
+        if (mayHaveStored(failure)) stored = 'unknown';
+        if (failure.type === `${PROBLEM}too_many_producers` && identity && stored === 'no') {
+          // The stream has no place to remember this writer. Without one, the append is sent again only while nothing can be stored.
+          identity = undefined;
+          continue;
+        }
+        const left = until - Date.now();
+        const pause = Math.min(failure.retry_after_ms ?? 0, left / 2) + pauseMs(failures) / 5;
+        if (!mayPass(failure) || !(pause < left) || (!identity && stored !== 'no')) throw failure;
+        await new Promise(resolve => setTimeout(resolve, pause));
+        // A page may have slept for longer than the server remembers.
+        if (Date.now() > until + ANSWER_MS) throw failure;
+      }
+    }
+  } catch (failure) {
+    const error = failure instanceof Error && !(failure instanceof DOMException) ? failure : new Error(failure?.message, { cause: failure });
+    if (stored === 'unknown') error.message += '; the events may have been stored';
+    throw Object.assign(error, { stored });
+  } finally {
+    producer?.release();
+  }
+}
+
+/**
+ * @param {any} failure of one try
+ * @returns {boolean} true unless it is certain that this try stored nothing
+ */
+function mayHaveStored(failure) {
+  if (failure.stored) return failure.stored !== 'no';
+  // Only Node.js tells that no connection was made.
+  return failure.status ? failure.status >= 500 : !['ECONNREFUSED', 'ENOTFOUND'].includes(failure.cause?.code);
+}
+
+/**
+ * @param {any} failure of one try: a problem of the server, a status of a proxy, or an error of the network
+ * @returns {boolean} true if a later try can succeed
+ */
+function mayPass(failure) {
+  return !failure.full && (failure.retryable ?? (!failure.status || [408, 429, 502, 503, 504].includes(failure.status)));
+}
+
+/** @typedef {{id: string, epoch: number, release: () => void}} Producer A writer as the server knows it, for one append at a time. */
+
+/** @type {Map<string, {made: number, idle: Producer[], waiting: ((producer: Producer) => void)[]}>} */
+const producers = new Map();
+
+/**
+ * Lends a producer. They are used again and again, because a stream remembers only so many.
+ *
+ * @param {string} origin
+ * @returns {Producer | Promise<Producer>}
+ */
+function takeProducer(origin) {
+  if (!producers.has(origin)) producers.set(origin, { made: 0, idle: [], waiting: [] });
+  const pool = producers.get(origin);
+  if (pool.idle.length > 0) return pool.idle.pop();
+  if (pool.made === PRODUCERS_MAX) return new Promise(resolve => pool.waiting.push(resolve));
+  pool.made++;
+  const random = globalThis.crypto?.getRandomValues(new Uint32Array(4)) ?? [Date.now(), Math.random(), Math.random()];
+  const release = () => pool.waiting.length > 0 ? pool.waiting.shift()(producer) : pool.idle.push(producer);
+  const producer = { id: `js-${random.join('-')}`, epoch: 0, release };
+  return producer;
+}
+
+// ---- what all calls share
+
+/**
+ * @param {number} failures number of failures before this one
+ * @returns {number} the pause before the next try, which grows, and differs from client to client
+ */
+function pauseMs(failures) {
+  return Math.min(FIRST_PAUSE_MS * 2 ** failures, LAST_PAUSE_MS) * (0.5 + Math.random() / 2);
+}
+
+/**
+ * A queue of steps. Each begins when the promise of the one before has settled.
+ *
+ * @returns {{chars: number, add: (step: () => unknown, chars: number) => void}} `chars` is the size of all steps that haven't ended
+ */
+function inOrder() {
+  let last = Promise.resolve();
+  const queue = {
+    chars: 0,
+    add(step, chars) {
+      queue.chars += chars;
+      last = last.then(step).finally(() => { queue.chars -= chars; });
+    },
+  };
+  return queue;
+}
+
+/**
+ * @param {string} meant
+ * @param {string} reached
+ * @returns {object} the problem of a subscription that a proxy has led to another stream
+ */
+function renamed(meant, reached) {
+  const detail = `stream '${meant}' was asked for, but '${reached}' answers; a proxy must pass the path on as it is, without decoding %2F`;
+  return { title: 'Bad request', status: 400, detail, retryable: false };
+}
+
+/**
+ * @param {string} users the beginning of a sentence: who keeps the connections
+ * @returns {Error} the problem of a request for which the browser has no connection left
+ */
+function noConnection(users) {
+  const detail = `${users} keep all ${BROWSER_CONNECTIONS} connections that a browser opens to one server;`
+    + ' follow by WebSocket, close a subscription, or put a proxy with HTTP/2 in front';
+  return Object.assign(new Error(detail), { type: NO_CONNECTION, title: 'Too many event streams', detail });
+}
+
+/** @type {Set<URL>} the addresses of the event streams that are open */
+const eventStreams = new Set();
+
+/**
+ * Fetches, but fails where a browser would queue the request behind this page's event streams for ever. Their number alone doesn't tell,
+ * because HTTP/2 allows many more. So a second request, which the server always answers at once, has to be stuck too.
+ *
+ * @param {URL} address
+ * @param {RequestInit} request
+ * @returns {Promise<Response>}
+ */
+async function fetchUnlessStuck(address, request) {
+  if (!globalThis.location) return fetch(address, request);
+  const abort = new AbortController();
+  request.signal?.addEventListener('abort', () => abort.abort(request.signal.reason));
+  const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
+  const isSilent = () => fetch(new URL('../../../health/live', address), { signal: AbortSignal.timeout(STUCK_MS) })
+    .then(() => false, failure => failure.name === 'TimeoutError');
+  let waits = true;
+  const watch = setInterval(async () => {
+    if (isFull() && await isSilent() && isFull() && waits) abort.abort(Object.assign(noConnection("this page's event streams"), { full: true }));
+  }, STUCK_MS);
+  try {
+    return await fetch(address, { ...request, signal: abort.signal });
+  } finally {
+    waits = false;
+    clearInterval(watch);
+  }
+}
+
 function addressOf(url = HOME, stream, path, query = {}) {
   if (!url) throw new TypeError("the option 'url' is missing: the address of the server");
   const address = new URL(`v1/streams/${encodeURIComponent(stream)}/${path}`, url.endsWith('/') ? url : url + '/');
@@ -144,7 +406,16 @@ function addressOf(url = HOME, stream, path, query = {}) {
 function parse(text) {
   const message = JSON.parse(text);
   const data = text.indexOf(',"data":');
-  return Object.defineProperty(message, 'raw', { value: data < 0 ? message.text : text.slice(data + 8, -1) });
+  return Object.defineProperty(message, 'raw', { value: data < 0 ? message.text ?? damagedText(message) : text.slice(data + 8, -1) });
+}
+
+/**
+ * @param {{content_type?: string, base64?: string}} event
+ * @returns {string | undefined} a payload of text that isn't UTF-8, with U+FFFD for each bad byte
+ */
+function damagedText({ content_type: type, base64 }) {
+  if (base64 === undefined || !/^text\//i.test(type)) return undefined;
+  return new TextDecoder().decode(Uint8Array.from(atob(base64), char => char.charCodeAt(0)));
 }
 
 /** Calls back. An exception is reported as any other of the page, and nothing is missed because of it. */
@@ -159,9 +430,14 @@ function tell(callback, ...what) {
 /** Sends a request. Throws an error with the fields of the server's problem if it is refused. */
 async function ask(address, token, request) {
   const headers = { ...request.headers, ...(token && { Authorization: `Bearer ${token}` }) };
-  const answer = await fetch(address, { ...request, headers });
+  // A proxy that decodes %2F and tidies the path makes another name of one like 'a/' or 'a/../b'. This header lets the server notice.
+  const name = address.pathname.split('/').at(-2);
+  if (/(^|%2F)\.{0,2}(%2F|$)/.test(name)) headers['Tidemark-Stream'] = name;
+  const answer = await fetchUnlessStuck(address, { ...request, headers });
   if (answer.ok) return answer;
-  const problem = await answer.json().catch(() => ({ status: answer.status }));
+  const problem = { status: answer.status, ...await answer.json().catch(() => ({})) };
+  const seconds = Number(answer.headers.get('Retry-After'));
+  if (seconds > 0 && request.method === 'POST') problem.retry_after_ms ??= seconds * 1_000;
   throw Object.assign(new Error(problem.detail ?? `status ${answer.status} of ${address}`), problem);
 }
 
@@ -184,6 +460,7 @@ function openEventStream(address, token, receive, lost) {
   const abort = new AbortController();
   const read = async () => {
     const answer = await ask(address, token, { headers: { Accept: 'text/event-stream' }, signal: abort.signal });
+    eventStreams.add(address);
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
@@ -194,6 +471,6 @@ function openEventStream(address, token, receive, lost) {
       }
     }
   };
-  read().then(() => undefined, failure => failure).then(failure => abort.signal.aborted || lost(failure));
+  read().finally(() => eventStreams.delete(address)).then(() => undefined, failure => failure).then(failure => abort.signal.aborted || lost(failure));
   return () => abort.abort();
 }

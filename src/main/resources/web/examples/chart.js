@@ -14,7 +14,7 @@ let token;
 // ---- the stream
 
 function start() {
-  follow(stream, add, { tail: POINTS, token, onGap: () => points.push(null), onState: show });
+  follow(stream, add, { tail: POINTS, wait: true, awaitHandler: true, token, onGap: () => points.push(null), onState: show });
 }
 
 function add({ data, time, at }) {
@@ -25,10 +25,10 @@ function add({ data, time, at }) {
 function show(state, problem) {
   const texts = { open: 'reading', live: 'live', waiting: 'the server is away; connecting again', ended: problem?.detail };
   part('state').className = state;
-  part('state').textContent = texts[state];
+  part('state').textContent = problem?.status === 404 ? problem.detail : texts[state];
   if (state !== 'ended') return;
   if (problem.status === 401) token = prompt('This server asks for a token.');
-  // The stream may be there soon.
+  // A stream that was deleted may come again.
   if (problem.status === 404 || token) setTimeout(start, 1_000);
 }
 
@@ -86,7 +86,7 @@ let feeding;
 part('feed').onclick = () => {
   let value = 50;
   // While the server is away, values are dropped.
-  const feed = () => append(stream, { [field]: value += Math.round(Math.random() * 20 - 10) }, { token }).catch(() => {});
+  const feed = () => append(stream, { [field]: value += Math.round(Math.random() * 20 - 10) }, { token, deadlineMs: 0 }).catch(() => {});
   clearInterval(feeding);
   feeding = feeding ? undefined : setInterval(feed, 250);
   part('feed').textContent = feeding ? 'Stop feeding it' : 'Feed it from this page';

@@ -1,0 +1,149 @@
+// Cases for tidemark.js that run in Node.js and in a browser. Each gets the library, a stream's name, and options: `direct` for
+// the server, `lossy` for a proxy that drops some answers, and `mute` for one that drops all. A case throws if it fails.
+
+function same(actual, expected) {
+  if (JSON.stringify(actual) !== JSON.stringify(expected)) throw new Error(`${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`);
+}
+
+const numbers = count => Array.from({ length: count }, (_, n) => n);
+const turn = () => new Promise(resolve => setTimeout(resolve));
+const failureOf = promise => promise.then(() => { throw new Error('no rejection'); }, failure => failure);
+
+/** A promise with its `resolve` as `fire`. */
+function signal() {
+  let fire;
+  const fired = new Promise(resolve => { fire = resolve; });
+  return Object.assign(fired, { fire });
+}
+
+/** Follows a stream. `reaches(state)` resolves with the problem when that state has come. */
+function watch(follow, stream, handler, options) {
+  const states = { open: signal(), live: signal(), waiting: signal(), ended: signal() };
+  const seen = [];
+  const onState = (state, problem) => {
+    seen.push(state);
+    states[state].fire(problem);
+  };
+  return { subscription: follow(stream, handler, { ...options, onState }), seen, reaches: state => states[state] };
+}
+
+export async function retriesStoreOnce({ append, appendAll, tail }, stream, { direct, lossy }) {
+  const answers = [];
+  for (const n of numbers(30)) answers.push(await append(stream, n, lossy));
+  answers.push(...await Promise.all(numbers(100).map(n => appendAll(stream, [30 + 2 * n, 31 + 2 * n], lossy))));
+
+  const stored = (await tail(stream, 1000, direct)).events.map(event => event.data);
+  same(stored.slice(0, 30), numbers(30));
+  same([...stored].sort((a, b) => a - b), numbers(230));
+  same(stored.every((n, at) => n < 30 || n % 2 === 1 || stored[at + 1] === n + 1), true);
+  same(answers.some(answer => answer.duplicate), true);
+}
+
+export async function aFailureSaysWhetherEventsMayBeStored({ append, appendAll, tail }, stream, { direct, mute }) {
+  const lost = await failureOf(append(stream, 'unanswered', { ...mute, deadlineMs: 300 }));
+  same([lost.stored, lost.message.endsWith('may have been stored')], ['unknown', true]);
+  const refused = await failureOf(appendAll(stream, numbers(10_001), direct));
+  same([refused.stored, refused.status, refused.retryable], ['no', 413, false]);
+  for (const bad of [[], [1, undefined, 2], 'text', { a: 1 }]) same((await failureOf(appendAll(stream, bad, direct))).stored, 'no');
+
+  same((await tail(stream, 10, direct)).events.map(event => event.data), ['unanswered']);
+}
+
+export async function waitBeginsWithTheFirstEvent({ appendAll, follow }, stream, { direct }) {
+  same((await watch(follow, stream, () => {}, direct).reaches('ended')).status, 404);
+  const got = [];
+  const followers = [{}, { tail: 1, transport: 'sse' }].map((start, i) => {
+    got.push([]);
+    return watch(follow, stream, event => got[i].push(event.data), { ...direct, ...start, wait: true });
+  });
+  for (const follower of followers) same((await follower.reaches('waiting')).status, 404);
+  await appendAll(stream, numbers(3), direct);
+  for (const follower of followers) await follower.reaches('live');
+  same(got, [numbers(3), numbers(3)]);
+
+  await fetch(`${direct.url}/v1/streams/${stream}`, { method: 'DELETE' });
+  for (const follower of followers) same((await follower.reaches('ended')).status, 404);
+}
+
+export async function theCursorWaitsForTheHandler({ appendAll, follow }, stream, { direct }) {
+  await appendAll(stream, numbers(5), direct);
+  const handled = [];
+  const cause = new Error('the disk is full');
+  const first = watch(follow, stream, async event => {
+    await turn();
+    if (handled.length > 0) same(first.subscription.cursor, handled.at(-1).cursor);
+    if (event.data === 3) throw cause;
+    handled.push(event);
+  }, { ...direct, after: 'earliest', awaitHandler: true });
+  same((await first.reaches('ended')).cause === cause, true);
+
+  const second = watch(follow, stream, event => handled.push(event), { ...direct, after: first.subscription.cursor, awaitHandler: true });
+  await second.reaches('live');
+  second.subscription.close();
+  same(handled.map(event => event.data), numbers(5));
+  same(first.seen, ['open', 'ended']);
+}
+
+export async function withoutAwaitHandlerNothingWaits({ appendAll, follow }, stream, { direct }) {
+  await appendAll(stream, numbers(3), direct);
+  const moved = [];
+  const follower = watch(follow, stream, event => {
+    moved.push(follower.subscription.cursor === event.cursor);
+    return new Promise(() => {});
+  }, { ...direct, tail: 3 });
+  await follower.reaches('live');
+  follower.subscription.close();
+  same(moved, [true, true, true]);
+}
+
+export async function aSlowHandlerHoldsNoLargeBacklog({ appendAll, follow }, stream, { direct }) {
+  await appendAll(stream, numbers(80).map(n => [n, 'x'.repeat(100_000)]), direct);
+  // Another follower has read everything before the slow handler goes on.
+  const got = [];
+  const slow = watch(follow, stream, async event => {
+    if (event.data[0] === 0) {
+      const other = watch(follow, stream, () => {}, { ...direct, after: 'earliest' });
+      await other.reaches('live');
+      other.subscription.close();
+    }
+    got.push(event.data[0]);
+  }, { ...direct, after: 'earliest', awaitHandler: true });
+  await slow.reaches('live');
+  slow.subscription.close();
+  same(got, numbers(80));
+  // The connection was cut when the backlog was full, and that was no failure.
+  same([slow.seen.filter(state => state === 'open').length > 1, slow.seen.includes('waiting')], [true, false]);
+}
+
+export async function onlyTheBadByteOfTextIsReplaced({ tail }, stream, { direct }) {
+  const body = Uint8Array.of(0x63, 0x61, 0x66, 0xe9, 0x21);
+  await fetch(`${direct.url}/v1/streams/${stream}/events`, { method: 'POST', headers: { 'Content-Type': 'text/plain' }, body });
+  const [event] = (await tail(stream, 1, direct)).events;
+  same([event.raw, event.base64], ['caf\ufffd!', 'Y2Fm6SE=']);
+}
+
+// ---- only in a browser
+
+export async function aSeventhEventStreamGetsAnError({ append, follow, tail }, stream, { direct }) {
+  await append(stream, 0, direct);
+  const open = () => watch(follow, stream, () => {}, { ...direct, transport: 'sse' });
+  const six = numbers(6).map(open);
+  for (const follower of six) await follower.reaches('live');
+
+  const problems = await Promise.all([open().reaches('ended'), failureOf(tail(stream, 1, direct)), failureOf(append(stream, 1, direct))]);
+  same(problems.map(problem => problem.title), Array(3).fill('Too many event streams'));
+  six.pop().subscription.close();
+  same((await tail(stream, 5, direct)).events.length, 1);
+  six.forEach(follower => follower.subscription.close());
+}
+
+export async function aBeaconIsStored({ append, follow }, stream, { direct }) {
+  const got = [];
+  const both = signal();
+  const subscription = follow(stream, event => got.push(event.data) === 2 && both.fire(), { ...direct, wait: true, after: 'earliest' });
+  navigator.sendBeacon(`${direct.url}/v1/streams/${stream}/events`, new Blob(['{"a":1}'], { type: 'application/json' }));
+  await append(stream, { a: 1 }, { ...direct, keepalive: true, token: 'any' });
+  await both;
+  subscription.close();
+  same(got, [{ a: 1 }, { a: 1 }]);
+}
