@@ -132,7 +132,7 @@
             <configuration>
               <executable>${java.home}/bin/java</executable>
               <arguments>
-                <argument>-Xmx256m</argument>
+                <argument>-Xmx1g</argument>
                 <argument>-Djar=${jar}</argument>
                 <argument>-Drounds=${rounds}</argument>
                 <argument>-Dseconds=${seconds}</argument>
@@ -141,7 +141,7 @@
                 <argument>-DserverArgs=${serverArgs}</argument>
                 <argument>-classpath</argument>
                 <classpath/>
-                <argument>dev.tidemark.loadtest.LoadTest</argument>
+                <argument>dev.tidemark.loadtest.compare.FromMaven</argument>
               </arguments>
             </configuration>
           </execution>
