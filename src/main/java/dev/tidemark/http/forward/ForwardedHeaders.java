@@ -49,6 +49,11 @@ final class ForwardedHeaders {
     static void copy(MultiMap from, MultiMap to) {
         to.addAll(from);
         OF_CONNECTION.forEach(to::remove);
+        List<String> vary = to.getAll(HttpHeaders.VARY);
+        if (vary.size() > 1) {
+            // Both nodes have named a header. A single server names both in one line.
+            to.set(HttpHeaders.VARY, String.join(", ", vary));
+        }
     }
 
     /** Writes the headers with which a client's request goes to another node. */
