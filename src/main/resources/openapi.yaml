@@ -169,9 +169,12 @@ paths:
         | type | body |
         |---|---|
         | `application/json`, `*/*+json` | one event, kept byte for byte |
-        | `application/x-ndjson`, `application/ndjson`, `application/jsonl` | a JSON event on each line |
+        | `application/x-ndjson`, and its other names such as `application/jsonl` and `application/jsonlines` | a JSON event on each line |
         | `application/vnd.tidemark.events+ndjson` | an envelope on each line |
         | any other, except forms | one event of that type |
+
+        JSON and `text/*` are UTF-8, or UTF-16 with a byte order mark; the mark is dropped. Another `charset` is taken for a body
+        that has only ASCII. Headers aren't stored.
 
         For exactly-once, send `Producer-Id`, `Producer-Epoch` and `Producer-Seq` together, or `Idempotency-Key`.
       parameters:
@@ -187,6 +190,14 @@ paths:
           in: query
           description: Store late events, even if the stream refuses them.
           schema: {type: string, enum: [rescue]}
+        - name: split
+          in: query
+          description: True if the body is JSON in any layout, and each element of an array is an event, or an envelope.
+          schema: {type: boolean, default: false}
+        - name: cloudevent
+          in: query
+          description: True to store a CloudEvent of binary mode, with its `ce-` headers, as `application/cloudevents+json`.
+          schema: {type: boolean, default: false}
         - name: Content-Encoding
           in: header
           schema: {type: string, enum: [gzip, x-gzip, identity]}
@@ -296,7 +307,7 @@ paths:
           schema: {type: string, minLength: 1}
         - name: from
           in: query
-          description: Earliest time of an event's id, as RFC 3339 or Unix time.
+          description: Earliest time of an event's id, as RFC 3339 or Unix time. A date alone is its midnight in UTC.
           schema: {type: string, minLength: 1}
         - name: to
           in: query
@@ -862,6 +873,9 @@ components:
             complete:
               description: True if each event of the range that was acknowledged before the request was given, or lies in a gap. An answer that ends at its `limit` has covered the range up to its cursor.
               type: boolean
+            hint:
+              description: A sentence for people, if `from` or `to` is probably not the time that was meant.
+              type: string
         - type: object
           description: The answer broke off.
           required: [type, problem, title, status, detail, retryable]
@@ -906,6 +920,9 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Gap'}
         seam: {$ref: '#/components/schemas/Seam'}
+        hint:
+          description: A sentence for people, if `from` or `to` is probably not the time that was meant.
+          type: string
 
     Appended:
       type: object
@@ -924,7 +941,7 @@ components:
           type: boolean
         ack: {type: string, enum: [live, archived]}
         hint:
-          description: A sentence for people, if the body was a JSON array. Its elements aren't events of their own.
+          description: A sentence for people, if the events were stored in a form that was probably not meant, such as an array as one event.
           type: string
         ids:
           description: With `ids=true`, unless the ids of an earlier request aren't remembered.
@@ -948,7 +965,7 @@ components:
           description: The id that an exported event had in Redis. It is ignored.
         time:
           description: The time that the event claims, as RFC 3339 or Unix time.
-          type: [string, integer]
+          type: [string, number, 'null']
         content_type: {type: string}
         id:
           description: Imports the event under this id, which must be above the stream's last one.
@@ -1010,7 +1027,7 @@ components:
       additionalProperties: false
       properties:
         source: {type: string, description: Name of the Redis in the server's configuration.}
-        url: {type: string, description: Its address, without user and password.}
+        url: {type: string, description: 'Its address, without user and password.'}
         key: {type: string}
         state:
           description: |
@@ -1018,7 +1035,7 @@ components:
             Redis can't be reached. `paused`: nothing is read until `trouble` is mended, or until the archive has caught up.
           type: string
           enum: [catching_up, live, timed, away, paused]
-        trouble: {type: string, description: The reason for the state, or the last error.}
+        trouble: {type: string, description: 'The reason for the state, or the last error.'}
         behind: {type: integer, minimum: 0, description: Entries in Redis that weren't read yet.}
         margin_ms:
           description: Time that the server may be away before the producers' own trimming passes it by. Missing if nobody trims.
@@ -1274,6 +1291,9 @@ components:
           description: The line of the body that is wrong, from 1.
           type: integer
         column: {type: integer}
+        hint:
+          description: The way out, if the body seems to have another format. `detail` ends with the same words.
+          type: string
         lines:
           type: array
           items: {type: integer}

@@ -4,15 +4,19 @@ import dev.tidemark.event.id.Problem;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Content types of events, as far as Tidemark treats them differently. A type is kept as text, with type and subtype in lower case. */
 public final class ContentType {
     public static final String JSON = "application/json";
+    public static final String OCTET_STREAM = "application/octet-stream";
 
     private static final Pattern TYPE =
             Pattern.compile("([a-z0-9!#$&^_.+-]+/[a-z0-9!#$&^_.+-]+) *(;[ -~]*)?", Pattern.CASE_INSENSITIVE);
-    private static final Pattern CHARSET = Pattern.compile("; *charset *= *\"?([^;\"]*)", Pattern.CASE_INSENSITIVE);
+    private static final Pattern CHARSET = Pattern.compile("; *charset *= *\"?([^;\"]*)\"?", Pattern.CASE_INSENSITIVE);
     private static final Pattern UTF_8 = Pattern.compile("(utf-?8|us-ascii)? *", Pattern.CASE_INSENSITIVE);
+    private static final Pattern LINES =
+            Pattern.compile("(application|text)/(x-)?([nl]d-?json|jsonl|json-?lines|json-?nd)");
 
     private ContentType() {}
 
@@ -32,13 +36,30 @@ public final class ContentType {
         }
         String base = type.group(1).toLowerCase(Locale.ROOT);
         String parameters = type.group(2) == null ? "" : type.group(2);
-        Matcher charset = CHARSET.matcher(parameters);
-        if (charset.find() && !UTF_8.matcher(charset.group(1)).matches()) {
+        String charset = otherCharset(parameters);
+        if (charset != null) {
             throw new Problem(
                     Problem.Kind.UNSUPPORTED_TYPE,
-                    "charset '" + Problem.quote(charset.group(1)) + "' isn't supported; send UTF-8");
+                    "charset '" + Problem.quote(charset) + "' isn't supported; send UTF-8");
         }
         return isJson(base) ? base : base + parameters;
+    }
+
+    /** The charset that a type names, if that isn't UTF-8; else null. */
+    public static @Nullable String otherCharset(String type) {
+        Matcher charset = CHARSET.matcher(type);
+        return charset.find() && !UTF_8.matcher(charset.group(1)).matches()
+                ? charset.group(1).strip()
+                : null;
+    }
+
+    public static String withoutCharset(String type) {
+        return CHARSET.matcher(type).replaceFirst("");
+    }
+
+    /** True for the names of JSON lines, of which none is registered and many are in use. */
+    public static boolean isJsonLines(String type) {
+        return LINES.matcher(base(type)).matches();
     }
 
     /** Type and subtype without parameters, in lower case. */

@@ -1,6 +1,5 @@
 package dev.tidemark.http;
 
-import dev.tidemark.event.ContentType;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.EventId;
@@ -10,6 +9,7 @@ import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.runtime.Clock;
@@ -18,11 +18,7 @@ import java.util.List;
 
 /** {@code POST /v1/streams/{stream}/events}: appends events. */
 final class AppendRoute {
-    private static final List<String> PARAMETERS = List.of("ack", "ids", "late");
-
-    /** The end of the answer to a JSON array. Many send one to have its elements stored. */
-    private static final String ARRAY_HINT = ",\"hint\":\"The array was stored as one event."
-            + " To store each element as an event of its own, send one element a line as application/x-ndjson.\"}";
+    private static final List<String> PARAMETERS = List.of("ack", "ids", "late", "split", "cloudevent");
 
     private final Ingest ingest;
     private final Limits limits;
@@ -53,6 +49,8 @@ final class AppendRoute {
         String eventTime = exchange.onlyHeader("Event-Time");
         List<String> encodings = exchange.request.headers().getAll("Content-Encoding");
         String contentEncoding = encodings.isEmpty() ? null : String.join(", ", encodings);
+        BodyOptions options = BodyOptions.of(
+                parameters.flag("split", false), parameters.flag("cloudevent", false), exchange.request.headers());
         exchange.body.collect("limits.body_bytes", limits.bodyBytesMax(), (body, share) -> {
             AppendRequest request = new AppendRequest(
                     name,
@@ -66,23 +64,23 @@ final class AppendRoute {
                     expectedEnd,
                     exchange.peer.identity(),
                     archived,
-                    mayImport);
-            boolean array = body.length() > 0 && body.getByte(0) == '[';
-            append(exchange, request, ids, array && contentType != null && ContentType.isJson(contentType));
+                    mayImport,
+                    options);
+            append(exchange, request, ids);
         });
     }
 
-    private void append(Exchange exchange, AppendRequest request, boolean ids, boolean array) {
+    private void append(Exchange exchange, AppendRequest request, boolean ids) {
         long beganNs = clock.monotonicNs();
         Future<AppendResult> result = ingest.append(request).onComplete(done -> exchange.body.release());
         exchange.on(result, stored -> {
             (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
             int status = stored.duplicate() ? 200 : 201;
-            exchange.json(stored.complete() ? status : 202, json(stored, ids, array));
+            exchange.json(stored.complete() ? status : 202, json(stored, ids));
         });
     }
 
-    private static JsonOut json(AppendResult result, boolean withIds, boolean array) {
+    private static JsonOut json(AppendResult result, boolean withIds) {
         List<EventId> ids = result.ids();
         JsonOut json = new JsonOut(256 + (withIds ? ids.size() * (EventId.LENGTH + 3) : 0));
         json.ascii("{\"stream\":").string(result.stream().value());
@@ -100,6 +98,9 @@ final class AppendRoute {
             }
             json.ascii("\"]");
         }
-        return json.ascii(array ? ARRAY_HINT : "}");
+        if (result.hint() != null) {
+            json.ascii(",\"hint\":").string(result.hint());
+        }
+        return json.ascii("}");
     }
 }

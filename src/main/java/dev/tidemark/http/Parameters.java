@@ -1,8 +1,8 @@
 package dev.tidemark.http;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.TimeText;
 import dev.tidemark.http.exchange.RequestTarget;
-import dev.tidemark.ingest.EventTime;
 import dev.tidemark.read.View;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -13,10 +13,9 @@ import org.jspecify.annotations.Nullable;
  * and the error names the parameter. Nothing falls back to a default that wasn't asked for.
  */
 public final class Parameters {
-    /** Digits below the millisecond that aren't all zero. */
-    private static final Pattern BELOW_MS = Pattern.compile("\\.[0-9]{3}[0-9]*[1-9]");
     /** An offset whose {@code +} wasn't percent-encoded, and so arrives as a space. */
-    private static final Pattern BARE_OFFSET = Pattern.compile(" ([0-9]{2}:[0-9]{2})$");
+    private static final Pattern BARE_OFFSET = Pattern.compile(
+            "(?<=[T ]\\d\\d:?\\d\\d[\\d:.,]{0,34}) {1,2}(\\d\\d(:?\\d\\d)?)$", Pattern.CASE_INSENSITIVE);
 
     private final List<String> allowed;
     /** The value of each allowed parameter; null if it is absent. */
@@ -126,10 +125,7 @@ public final class Parameters {
         return choice("view", "live", "live", "sealed").equals("sealed") ? View.SEALED : View.LIVE;
     }
 
-    /**
-     * A time in Unix milliseconds, not below 0, written in any way that {@link EventTime} reads; null if the parameter is absent. Rounded up, so
-     * that {@code at >= time} and {@code at < time} stay the same for events, whose times are whole milliseconds.
-     */
+    /** The bound of a range in Unix milliseconds, not below 0, as {@link TimeText#parseBound} reads it; null if the parameter is absent. */
     @Nullable
     Long timeMs(String name) {
         String value = text(name);
@@ -137,13 +133,23 @@ public final class Parameters {
             return null;
         }
         try {
-            long ms = EventTime.parse(BARE_OFFSET.matcher(value).replaceFirst("+$1"));
-            return Math.max(0, BELOW_MS.matcher(value).find() ? ms + 1 : ms);
+            return Math.max(0, TimeText.parseBound(BARE_OFFSET.matcher(value).replaceFirst("+$1")));
         } catch (Problem e) {
-            throw wrong(
-                            name,
-                            "a time such as 2026-01-31T12:00:00Z (RFC 3339), or a Unix time in seconds (ten digits) or milliseconds")
+            throw Problem.badParameter(name, "parameter '" + name + "': " + e.detail())
                     .causedBy(e);
         }
+    }
+
+    /** A warning for the first of the times that is probably meant as something else; null if none is. */
+    @Nullable
+    String doubtedTime(String... names) {
+        for (String name : names) {
+            String value = text(name);
+            String doubt = value == null ? null : TimeText.doubt(value);
+            if (doubt != null) {
+                return "Parameter '" + name + "': " + doubt;
+            }
+        }
+        return null;
     }
 }

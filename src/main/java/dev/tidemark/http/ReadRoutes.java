@@ -94,7 +94,7 @@ final class ReadRoutes {
     private static void tailLines(Exchange exchange, TailAnswer tail, long bytes, boolean control) {
         JsonOut end = new JsonOut(control ? 128 : 0);
         if (control) {
-            ReadAnswer.endLine(tail.cursor(), tail.complete(), end);
+            ReadAnswer.endLine(tail.cursor(), tail.complete(), null, end);
         }
         JsonOut start = new JsonOut((int) Math.min(bytes + end.length(), WHOLE_BYTES_MAX));
         new LargeTail(exchange, new EventIterator(tail.events(), false), Accept.NDJSON, end).start(start, bytes);
@@ -162,7 +162,8 @@ final class ReadRoutes {
                 parameters.choice("order", "asc", "asc", "desc").equals("desc"),
                 parameters.view(),
                 parameters.choice("on_gap", "fail", "fail", "continue").equals("continue"));
-        new ReadAnswer(exchange, reads, name, request, form, control, limits.pageBytesMax()).start();
+        new ReadAnswer(exchange, reads, name, request, form, control, limits.pageBytesMax())
+                .start(parameters.doubtedTime("from", "to"));
     }
 
     // ---- one event

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param connection {@code address#number}, unique in this process; without a producer, all events of one connection go to one stripe
  * @param archived true to answer only when the events are folded and forced ({@code ack=archived})
  * @param mayImport true if the client may append events under ids of their own
+ * @param options how the body becomes events
  */
 public record AppendRequest(
         StreamName name,
@@ -32,7 +33,8 @@ public record AppendRequest(
         @Nullable ExpectedEnd expectedEnd,
         String connection,
         boolean archived,
-        boolean mayImport) {
+        boolean mayImport,
+        BodyOptions options) {
     /** The name as text. */
     public String stream() {
         return name.value();

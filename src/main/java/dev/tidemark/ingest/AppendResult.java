@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.StreamName;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of an append.
@@ -14,6 +15,7 @@ import java.util.List;
  * @param duplicate true if this is the answer to an earlier request
  * @param ack place of the events now: {@code live} or {@code archived}
  * @param complete false if {@code ack=archived} was asked for and didn't happen in time
+ * @param hint tells the sender that the events were stored in a form that was probably not meant; else null
  */
 public record AppendResult(
         StreamName stream,
@@ -22,7 +24,8 @@ public record AppendResult(
         Cursor cursor,
         boolean duplicate,
         String ack,
-        boolean complete) {
+        boolean complete,
+        @Nullable String hint) {
     public AppendResult {
         ids = List.copyOf(ids);
     }

@@ -11,8 +11,11 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.time.TimeText;
+import dev.tidemark.ingest.body.BodyAdvice;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.BodyParser;
+import dev.tidemark.ingest.body.CloudEvent;
 import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.HeapRoom;
@@ -26,7 +29,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.buffer.BufferInternal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,7 +82,9 @@ public final class StreamIngest implements Ingest {
     public Future<AppendResult> append(AppendRequest request) {
         try {
             Producer producer = request.producer().producer();
-            BodyFormat format = BodyFormat.of(request.contentType());
+            BodyFormat format = request.options().split()
+                    ? BodyFormat.splitOf(request.contentType())
+                    : BodyFormat.of(request.contentType());
             boolean packed = Gunzip.isPacked(request.contentEncoding());
             long time = claimedTime(request.eventTime());
             if (request.body().length() > limits.bodyBytesMax()) {
@@ -166,8 +170,11 @@ public final class StreamIngest implements Ingest {
 
     private StreamWriter.Request parse(
             AppendRequest request, BodyFormat format, long time, @Nullable Producer producer, byte[] sent) {
-        byte[] body = format.form() == BodyFormat.Form.RAW ? sent : withoutByteOrderMark(sent);
-        List<NewEvent> events = parser.parse(format, body, time);
+        byte[] body = format.decode(sent);
+        CloudEvent cloudEvent = request.options().cloudEvent();
+        List<NewEvent> events =
+                cloudEvent == null ? parser.parse(format, body, time) : parser.parse(cloudEvent, format, body, time);
+        byte[] said = cloudEvent == null ? body : events.get(0).payload();
         if (events.get(0).importId() != null && !request.mayImport()) {
             throw new Problem(
                     Problem.Kind.FORBIDDEN,
@@ -178,25 +185,25 @@ public final class StreamIngest implements Ingest {
                 request.rescueLate()
                         ? events.stream().map(NewEvent::rescuedIfLate).toList()
                         : events,
-                producer == null ? null : new ProducerRequest(producer, hash(format, time, body), request.connection()),
+                producer == null ? null : new ProducerRequest(producer, hash(format, time, said), request.connection()),
                 request.expectedEnd(),
                 request.connection(),
-                request.archived());
+                request.archived(),
+                cloudEvent == null ? hint(request, format, body, events) : null);
+    }
+
+    private static @Nullable String hint(AppendRequest request, BodyFormat format, byte[] body, List<NewEvent> events) {
+        if (request.options().dropsCloudEvent()) {
+            return "Headers aren't stored, so the CloudEvent's attributes were left out. Add ?cloudevent=true to keep them.";
+        }
+        return events.size() == 1 ? BodyAdvice.ofOneEvent(format, request.contentType() != null, body) : null;
     }
 
     /** Hash of everything that a request says: format and type, claimed time, and unpacked body. */
     private static BodyHash hash(BodyFormat format, long time, byte[] body) {
-        byte[] form = (format.form().name() + " " + format.type()).getBytes(StandardCharsets.UTF_8);
+        byte[] form = (format.form().name() + " " + format.type() + (format.split() ? " split" : ""))
+                .getBytes(StandardCharsets.UTF_8);
         return BodyHash.of(form, ByteBuffer.allocate(9).putLong(time).array(), body);
-    }
-
-    /**
-     * Removes a byte order mark. Some programs begin every UTF-8 text with one. The mark is no part of the JSON, so it is neither stored
-     * nor compared.
-     */
-    private static byte[] withoutByteOrderMark(byte[] sent) {
-        boolean marked = sent.length >= 3 && sent[0] == (byte) 0xef && sent[1] == (byte) 0xbb && sent[2] == (byte) 0xbf;
-        return marked ? Arrays.copyOfRange(sent, 3, sent.length) : sent;
     }
 
     /** The claimed time of a request. Envelopes with a time of their own keep that. */
@@ -205,7 +212,7 @@ public final class StreamIngest implements Ingest {
             return Event.NO_TIME;
         }
         try {
-            return EventTime.parse(header);
+            return TimeText.parse(header);
         } catch (Problem e) {
             throw e.with("parameter", "Event-Time");
         }

@@ -64,6 +64,7 @@ final class StreamWriter {
      * A request that is known to be good. Its body isn't held any more.
      *
      * @param once makes the request exactly-once; null if nothing does
+     * @param hint for the answer; null if the body gives no reason for one
      */
     record Request(
             StreamName stream,
@@ -71,7 +72,8 @@ final class StreamWriter {
             @Nullable ProducerRequest once,
             @Nullable ExpectedEnd expectedEnd,
             String connection,
-            boolean archived) {}
+            boolean archived,
+            @Nullable String hint) {}
 
     /** Stores the events of a request. Only now is the stream looked up or created, when the whole request is known to be good. */
     Future<AppendResult> append(Request request, BodyMemory.Share share) {
@@ -111,8 +113,8 @@ final class StreamWriter {
                 : storing.take(weight, () -> appends.append(stream, stripe, events, once, end));
         return (request.archived()
                         ? stored.compose(appended -> archived(stream, appended.highest())
-                                .map(done -> result(stream, stripe, appended, done ? "archived" : "live", done)))
-                        : stored.map(appended -> result(stream, stripe, appended, "live", true)))
+                                .map(done -> result(stream, stripe, request, appended, done)))
+                        : stored.map(appended -> result(stream, stripe, request, appended, true)))
                 .recover(failure ->
                         deletions > 0 && failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND
                                 ? streams.findOrCreate(stream.name())
@@ -171,10 +173,13 @@ final class StreamWriter {
     }
 
     private static AppendResult result(
-            LiveStream stream, int stripe, Appends.Appended appended, String ack, boolean complete) {
+            LiveStream stream, int stripe, Request request, Appends.Appended appended, boolean complete) {
         List<EventId> ids = appended.ids().stream().map(EventId::of).toList();
         Cursor cursor = cursorBehind(stream, stripe, appended);
-        return new AppendResult(stream.name(), ids, appended.count(), cursor, appended.duplicate(), ack, complete);
+        String ack = request.archived() && complete ? "archived" : "live";
+        String hint = request.hint() == null ? TimeHint.of(request.events(), ids) : request.hint();
+        return new AppendResult(
+                stream.name(), ids, appended.count(), cursor, appended.duplicate(), ack, complete, hint);
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.cli.FakeServer.Request;
 import dev.tidemark.cli.events.AppendRun;
 import dev.tidemark.cli.events.LineRules;
+import dev.tidemark.cli.events.LineStep;
 import dev.tidemark.cli.events.Retry;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
@@ -213,7 +214,10 @@ class AppendIT {
     }
 
     private static void send(AppendRun run, String lines) throws IOException {
-        run.send(new LineReader(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), 100), 0);
+        run.send(
+                new LineReader(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)), 100),
+                LineStep.NONE,
+                () -> "");
     }
 
     /** Keeps each number of a producer once, as the server does. */

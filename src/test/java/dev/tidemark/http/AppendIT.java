@@ -118,18 +118,6 @@ class AppendIT {
     }
 
     @Test
-    void whoSendsAnArrayIsToldHowToStoreItsElements() throws Exception {
-        String events = "/v1/streams/s/events";
-        String hint =
-                new JsonObject(edge.post(events, "application/json", "[1,2]").body()).getString("hint");
-        assertTrue(hint.contains("application/x-ndjson"), hint);
-        for (String type : List.of("application/x-ndjson", "text/plain")) {
-            assertFalse(edge.post(events, type, "[1,2]").body().contains("hint"), type);
-        }
-        assertFalse(edge.post(events, "application/json", "{\"a\":[]}").body().contains("hint"));
-    }
-
-    @Test
     @Tag("R20")
     void anEmptyBodyReachesIngestAndIsRefusedThere() throws Exception {
         var answer = edge.raw(post("Content-Length: 0\r\n", ""));
@@ -465,7 +453,7 @@ class AppendIT {
         FakeStream stream = edge.reads.stream("s").withNumbers(3, 3);
         AppendResult all = FakeIngest.stored(stream, 3, true, "live", true);
         edge.ingest.answer = r -> Future.succeededFuture(new AppendResult(
-                all.stream(), List.of(all.ids().get(0), all.ids().get(2)), 3, all.cursor(), true, "live", true));
+                all.stream(), List.of(all.ids().get(0), all.ids().get(2)), 3, all.cursor(), true, "live", true, null));
         var answer = EdgeFixture.json(edge.raw(
                 "POST /v1/streams/s/events?ids=true HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1"));
         assertEquals(3, answer.getInteger("count"));

@@ -96,7 +96,19 @@ class StreamIngestTest {
             @Nullable String type, @Nullable String coding, @Nullable String time, Buffer body, boolean archived) {
         BodyMemory.Share share = new BodyMemory(Long.MAX_VALUE / 2, Clock.system()).share(() -> {});
         return new AppendRequest(
-                QUAKES, type, coding, time, body, share, false, ProducerHeaders.NONE, null, "", archived, true);
+                QUAKES,
+                type,
+                coding,
+                time,
+                body,
+                share,
+                false,
+                ProducerHeaders.NONE,
+                null,
+                "",
+                archived,
+                true,
+                BodyOptions.NONE);
     }
 
     private static AppendRequest request(String type, String body) {
@@ -244,16 +256,15 @@ class StreamIngestTest {
 
     @Test
     @Tag("R26")
-    void aByteOrderMarkIsNoPartOfJson() {
+    void aByteOrderMarkIsNoPartOfText() {
         String mark = "\ufeff";
         done(request("application/json", mark + " {\"a\":1}"));
         done(request(NDJSON, mark + "2\n3\n"));
         done(request("application/vnd.tidemark.events+ndjson", mark + "{\"data\":4}"));
         done(request("text/plain", mark + "5"));
-        assertEquals(List.of(" {\"a\":1}", "2", "3", "4", mark + "5"), stored());
-        assertEquals(
-                Problem.Kind.BAD_BODY,
-                refusal(request(NDJSON, mark + mark + "6")).kind());
+        done(request(NDJSON, mark + mark + "6\n" + mark + "7"));
+        done(request("application/octet-stream", mark + "8"));
+        assertEquals(List.of(" {\"a\":1}", "2", "3", "4", "5", "6", "7", mark + "8"), stored());
         assertEquals(Problem.Kind.BAD_BODY, refusal(request(NDJSON, mark)).kind());
     }
 
@@ -268,7 +279,19 @@ class StreamIngestTest {
         Buffer bytes = Buffer.buffer(body);
         BodyMemory.Share share = new BodyMemory(1 << 20, Clock.system()).share(() -> {});
         done(new AppendRequest(
-                QUAKES, "application/json", null, null, bytes, share, false, key, null, "", false, true));
+                QUAKES,
+                "application/json",
+                null,
+                null,
+                bytes,
+                share,
+                false,
+                key,
+                null,
+                "",
+                false,
+                true,
+                BodyOptions.NONE));
         return Objects.requireNonNull(keeper.lastRequest).body();
     }
 
@@ -285,7 +308,8 @@ class StreamIngestTest {
                 null,
                 "",
                 false,
-                true);
+                true,
+                BodyOptions.NONE);
     }
 
     @Test

@@ -5,16 +5,10 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
-import dev.tidemark.client.wire.LineReader;
-import dev.tidemark.event.settings.Units;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
+import dev.tidemark.event.ContentType;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Locale;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,12 +24,8 @@ import picocli.CommandLine.Parameters;
                     + " (--retry-for forever)."
         })
 public final class AppendCommand implements Runnable {
-    static final String STANDARD_INPUT = "-";
-    private static final int LINE_BYTES_MAX = 64 << 20;
-    private static final int WHOLE_BYTES_MAX = 256 << 20;
-    private static final String BUFFER = "64MiB";
     /** Longest wait for an answer. The server always answers within ten seconds; the rest is for slow networks. */
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(20);
+    static final Duration ANSWER_WITHIN = Duration.ofSeconds(20);
 
     private final Terminal terminal;
 
@@ -47,6 +37,9 @@ public final class AppendCommand implements Runnable {
 
     @Option(names = "--text", description = "A line is text, whatever it holds.")
     private boolean text;
+
+    @Option(names = "--split", description = InputFile.SPLIT_HELP)
+    private boolean split;
 
     @Option(names = "--whole", description = "The input is one event.")
     private boolean whole;
@@ -62,7 +55,7 @@ public final class AppendCommand implements Runnable {
             paramLabel = "HOW",
             description =
                     "For a line that isn't JSON: fail (stop there), text (store it as text) or skip. Default: fail"
-                            + " for a file, text for the standard input.")
+                            + " for a file, text for a pipe.")
     private @Nullable BadLines badLines;
 
     @Option(
@@ -76,7 +69,7 @@ public final class AppendCommand implements Runnable {
     @Option(
             names = "--buffer",
             paramLabel = "SIZE",
-            description = "How much of the standard input to take in while the server is away (default: " + BUFFER
+            description = "How much of a pipe to take in while the server is away (default: " + InputFile.BUFFER
                     + "). After that, the program in front waits.")
     private @Nullable String buffer;
 
@@ -102,22 +95,11 @@ public final class AppendCommand implements Runnable {
             index = "1",
             arity = "0..1",
             paramLabel = "FILE",
-            description = "File to read; - or nothing: the standard input.")
-    private String file = STANDARD_INPUT;
+            description = "File or pipe to read, also gzip; - or nothing: the standard input.")
+    private String file = InputFile.STANDARD_INPUT;
 
     public AppendCommand(Terminal terminal) {
         this.terminal = terminal;
-    }
-
-    /** The command that {@code import} is: it appends envelopes. */
-    static AppendCommand ofEnvelopes(Terminal terminal, ServerOptions server, String stream, String file) {
-        AppendCommand command = new AppendCommand(terminal);
-        command.server = server;
-        command.envelopes = true;
-        command.badLines = BadLines.fail;
-        command.stream = stream;
-        command.file = file;
-        return command;
     }
 
     @Override
@@ -126,24 +108,19 @@ public final class AppendCommand implements Runnable {
         Retry retry = Retry.parse(followed != null && retryFor == null ? Retry.FOREVER : retryFor);
         TidemarkClient.Builder client = server.builder().answerWithin(ANSWER_WITHIN);
         if (followed != null) {
-            Path log = path(followed);
-            Path place = state == null ? Path.of(log + ".tidemark") : path(state);
+            Path log = InputFile.path(followed);
+            Path place = state == null ? Path.of(log + ".tidemark") : InputFile.path(state);
             new FollowFileRun(client, stream, rules(), retry, terminal, log, place).run();
             return;
         }
         AppendRun run = new AppendRun(client, stream, rules(), retry, terminal);
-        try (InputStream input = open()) {
-            StopSignal signal = new StopSignal(run, input instanceof InputBuffer piped ? piped : null, terminal);
-            signal.during(() -> {
-                send(run, input);
-                terminal.print(stream + ": " + run.summary() + "\n");
-                terminal.flush();
-            });
-        } catch (NoSuchFileException e) {
-            throw CommandFailure.usage("there is no file " + file);
-        } catch (IOException e) {
-            String input = isPiped() ? "the standard input" : file;
-            throw CommandFailure.refused("can't read " + input + ": " + e.getMessage() + ". " + run.report());
+        InputFile input = new InputFile(file, terminal);
+        int bufferBytes = input.isPipe() ? InputFile.bufferBytes(buffer) : 0;
+        Supplier<String> outcome = () -> stream + ": " + run.summary();
+        if (whole) {
+            input.sendWhole(run, type == null ? ContentType.JSON : type, outcome);
+        } else {
+            input.sendLines(run, bufferBytes, LineStep.NONE, outcome);
         }
     }
 
@@ -156,13 +133,16 @@ public final class AppendCommand implements Runnable {
             throw CommandFailure.usage(
                     "--text excludes --envelopes and --whole; for one text: --whole --type text/plain");
         }
+        if (split && (whole || text || followed != null)) {
+            throw CommandFailure.usage("--split excludes --whole, --text and --follow-file");
+        }
         if (type != null && !whole) {
             throw CommandFailure.usage("--type needs --whole: lines are JSON, or text with --text");
         }
         if (type != null && isLineFormat(type)) {
             throw CommandFailure.usage("--type: " + type + " is a format of many events; leave out --whole");
         }
-        if (followed != null && (whole || !isPiped() || buffer != null)) {
+        if (followed != null && (whole || !file.equals(InputFile.STANDARD_INPUT) || buffer != null)) {
             throw CommandFailure.usage("--follow-file excludes --whole, --buffer and another FILE");
         }
         if (state != null && followed == null) {
@@ -171,75 +151,12 @@ public final class AppendCommand implements Runnable {
     }
 
     private static boolean isLineFormat(String type) {
-        String lower = type.toLowerCase(Locale.ROOT);
-        return lower.contains("ndjson") || lower.startsWith("application/jsonl");
-    }
-
-    private boolean isPiped() {
-        return file.equals(STANDARD_INPUT);
+        return ContentType.isJsonLines(type) || ContentType.base(type).contains("ndjson");
     }
 
     private LineRules rules() {
-        BadLines usual = isPiped() ? BadLines.text : BadLines.fail;
-        return new LineRules(envelopes ? Batch.ENVELOPES : Batch.JSON_LINES, text, badLines == null ? usual : badLines);
-    }
-
-    private void send(AppendRun run, InputStream input) throws IOException {
-        try {
-            if (!whole) {
-                run.send(new LineReader(input, LINE_BYTES_MAX), isPiped() ? 0 : Files.size(path(file)));
-                return;
-            }
-            byte[] body = input.readNBytes(WHOLE_BYTES_MAX + 1);
-            if (body.length > WHOLE_BYTES_MAX) {
-                throw CommandFailure.refused("the input is larger than any event can be");
-            }
-            run.sendWhole(type == null ? "application/json" : type, body);
-        } finally {
-            terminal.clearProgress();
-        }
-    }
-
-    private InputStream open() throws IOException {
-        if (!isPiped()) {
-            return Files.newInputStream(path(file));
-        }
-        int bytes = bufferBytes();
-        return whole
-                ? terminal.in()
-                : new InputBuffer(
-                                terminal.in(),
-                                bytes,
-                                () -> terminal.note("the buffer of " + Units.formatSize(bytes)
-                                        + " is full: the program in front waits until the server takes more"))
-                        .start();
-    }
-
-    /** Size of the buffer. At most a quarter of the heap, because a buffer that grows is there twice for a moment. */
-    private int bufferBytes() {
-        long most = Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4);
-        try {
-            long wanted = Units.parseSizeBytes(buffer == null ? BUFFER : buffer);
-            if (buffer != null && (wanted > most || wanted < 1)) {
-                throw CommandFailure.usage("--buffer: allowed is 1B to " + (most >> 20)
-                        + "MiB, a quarter of Java's memory; JDK_JAVA_OPTIONS=-Xmx… gives it more");
-            }
-            return (int) Math.min(wanted, most);
-        } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage("--buffer: " + e.getMessage());
-        }
-    }
-
-    private static Path path(String file) {
-        Path path;
-        try {
-            path = Path.of(file);
-        } catch (InvalidPathException e) {
-            throw CommandFailure.usage("this locale can't name the file " + file + "; set LC_ALL=C.UTF-8");
-        }
-        if (Files.isDirectory(path)) {
-            throw CommandFailure.usage(file + " is a directory");
-        }
-        return path;
+        BadLines usual = new InputFile(file, terminal).isPipe() && !split ? BadLines.text : BadLines.fail;
+        return new LineRules(
+                envelopes ? Batch.ENVELOPES : Batch.JSON_LINES, text, badLines == null ? usual : badLines, split);
     }
 }

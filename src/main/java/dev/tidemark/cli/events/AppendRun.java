@@ -16,8 +16,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +41,14 @@ public final class AppendRun {
     /** Statuses of refusals that are about what was sent. */
     private static final Set<Integer> ABOUT_LINES = Set.of(NOT_UNDERSTOOD, 413, 415, 422);
 
-    /** Events known to be stored, and lines that were left out; published as a whole. */
-    private record Done(long events, long texts, long throughLine, String firstId, String lastId) {}
+    /** Refusals which say that the server has stored a request of this number. */
+    private static final Set<String> NUMBER_USED =
+            Set.of("urn:tidemark:problem:body_changed", "urn:tidemark:problem:seq_expired");
 
-    private final String server;
-    private final Producer producer;
+    private final TidemarkClient client;
+    private final InputAdvice advice;
+    private Producer producer;
+    private boolean repeating;
     private final Terminal terminal;
     private final LineRules rules;
     private final Retry retry;
@@ -59,10 +62,8 @@ public final class AppendRun {
 
     private long lineBytes;
 
-    private final LongAdder skipped = new LongAdder();
-
     // written by the running thread, read by any
-    private volatile Done done = new Done(0, 0, 0, "", "");
+    private volatile AppendTally done = AppendTally.NONE;
     private volatile boolean away;
     private volatile @Nullable Batch underWay;
 
@@ -82,14 +83,27 @@ public final class AppendRun {
             LineRules rules,
             Retry retry,
             Terminal terminal) {
-        TidemarkClient client = server.deadline(retry.time().plus(LAST_TRY))
+        this.client = server.deadline(retry.time().plus(LAST_TRY))
                 .retryIf(this::mayTryAgain)
                 .build();
-        this.server = client.toString();
+        this.advice = new InputAdvice(rules, terminal);
         this.producer = producer.apply(client);
         this.terminal = terminal;
         this.rules = rules;
         this.retry = retry;
+    }
+
+    LineRules rules() {
+        return rules;
+    }
+
+    InputAdvice advice() {
+        return advice;
+    }
+
+    /** While on, a batch whose number the server has stored already counts as sent, whatever it held then. For the first lines after a restart. */
+    void repeating(boolean on) {
+        repeating = on;
     }
 
     // ---- lines
@@ -97,23 +111,37 @@ public final class AppendRun {
     /**
      * Sends all lines.
      *
+     * @param share the part of the input that is read, as the end of the progress line
      * @throws CommandFailure naming the lines that are stored and those that may be
      * @throws IOException if the input can't be read; {@link #report} names the lines that were sent before
      */
-    public void send(LineReader input, long inputBytes) throws IOException {
+    public void send(LineReader input, LineStep step, Supplier<String> share) throws IOException {
         try {
             for (byte[] line = input.next(); line != null; line = input.next()) {
-                take(input.number(), line);
+                byte[] sent = stepped(step, input.number(), line);
+                if (sent != null) {
+                    take(input.number(), sent);
+                }
                 if (!input.ready()) {
                     sendLines();
                 }
-                terminal.progress(() -> done.events() + " events"
-                        + (inputBytes > 0 ? ", " + Math.min(100, input.bytesRead() * 100 / inputBytes) + "%" : ""));
+                terminal.progress(() -> done.events() + " events" + share.get());
             }
         } catch (InputBuffer.Stopped e) {
             // The process is being stopped. The lines that came before are sent.
         }
         sendLines();
+        advice.ended();
+    }
+
+    /** The lines before one that ends the run are stored first, so that the outcome doesn't depend on where a batch ends. */
+    private byte @Nullable [] stepped(LineStep step, long number, byte[] line) {
+        try {
+            return step.apply(number, line);
+        } catch (CommandFailure e) {
+            sendLines();
+            throw ended(e);
+        }
     }
 
     /** Puts a line into the next batch. A full batch is sent before. */
@@ -128,6 +156,7 @@ public final class AppendRun {
                             + new String(bytes, StandardCharsets.UTF_8));
             return;
         }
+        advice.see(bytes);
         Batch.Line line =
                 new Batch.Line(number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText());
         Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
@@ -145,7 +174,7 @@ public final class AppendRun {
         if (rules.badLines() == BadLines.text && !bad.isText()) {
             return bad.asText();
         }
-        skipped.increment();
+        done = done.plusSkipped();
         return null;
     }
 
@@ -200,9 +229,9 @@ public final class AppendRun {
         if (rules.badLines() == BadLines.fail || bad.isEmpty()) {
             throw failure(refused, batch);
         }
-        if (skipped.sum() == 0) {
+        if (done.skipped() == 0) {
             terminal.note("some lines can't be stored as they are, and are counted at the end; the first: "
-                    + CommandFailure.refusal(refused, batch::numberOf));
+                    + inOurWords(CommandFailure.refusal(refused, batch::numberOf), refused));
         }
         List<Batch.Line> rest = new ArrayList<>();
         for (Batch.Line line : batch.lines()) {
@@ -212,7 +241,7 @@ public final class AppendRun {
                 Batch.Line text = asText(line);
                 rest.addAll(text == null ? List.of() : List.of(text));
             } else {
-                skipped.increment();
+                done = done.plusSkipped();
             }
         }
         return rest.isEmpty() ? List.of() : List.of(new Batch(rest, batch.type()));
@@ -255,6 +284,11 @@ public final class AppendRun {
                 stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body));
                 return;
             } catch (TidemarkException e) {
+                if (repeating && NUMBER_USED.contains(e.type())) {
+                    producer = client.producer(producer.stream(), producer.id(), 0, producer.seq() + 1);
+                    underWay = null;
+                    return;
+                }
                 if (!outlasts(e)) {
                     underWay = e.stored() == Stored.UNKNOWN ? batch : null;
                     throw e;
@@ -266,20 +300,14 @@ public final class AppendRun {
     }
 
     private void stored(Batch batch, Appended appended) {
-        Done before = done;
-        String firstId = before.firstId().isEmpty() ? appended.first() : before.firstId();
-        done = new Done(
-                before.events() + appended.count(),
-                before.texts() + batch.texts(),
-                batch.last(),
-                firstId,
-                appended.last());
+        done = done.plus(batch, appended, rules);
         underWay = null;
         away = false;
         if (notedStatus >= 0) {
             notedStatus = -1;
             terminal.note("storing again");
         }
+        advice.stored(batch);
     }
 
     // ---- a server that is away
@@ -313,8 +341,9 @@ public final class AppendRun {
         away = true;
         if (notedStatus != why.status() && System.nanoTime() - begunNs > OUTAGE_NS) {
             notedStatus = why.status();
-            terminal.note(CommandFailure.of(why, server, line -> line).message() + "; trying again"
-                    + (retry.isForever() ? "" : " for " + retry.time().toSeconds() + "s"));
+            terminal.note(
+                    CommandFailure.of(why, client.toString(), line -> line).message() + "; trying again"
+                            + (retry.isForever() ? "" : " for " + retry.time().toSeconds() + "s"));
         }
     }
 
@@ -345,46 +374,38 @@ public final class AppendRun {
     // ---- words
 
     private CommandFailure failure(TidemarkException e, Batch batch) {
-        CommandFailure why = CommandFailure.of(e, server, batch::numberOf);
+        CommandFailure why = CommandFailure.of(e, client.toString(), batch::numberOf);
         if (!mayBeTheRightServer(e)) {
             return why;
         }
         String tried = e.retryable() ? "gave up after " + retry.time().toSeconds() + "s (--retry-for): " : "";
-        return new CommandFailure(why.exitCode(), tried + why.message() + ". " + report());
+        return ended(new CommandFailure(why.exitCode(), tried + inOurWords(why.message(), e)));
+    }
+
+    /** Replaces the server's advice, which speaks of headers and parameters, by one that speaks of options. */
+    private String inOurWords(String message, TidemarkException refused) {
+        String theirs = refused.field("hint");
+        String ours = refused.field("line") == null ? null : advice.ofRefusal(refused.status());
+        boolean replaces = theirs != null && (ours != null || refused.status() == 413);
+        return (replaces ? message.replace("; " + theirs, "") : message) + (ours == null ? "" : "; " + ours);
+    }
+
+    /** The failure that ends the run, with what is stored. */
+    CommandFailure ended(CommandFailure why) {
+        return new CommandFailure(why.exitCode(), inUnits(why.message()) + ". " + report());
     }
 
     /** Names the events that are stored for certain, and those that may be. */
     String report() {
-        Done known = done;
-        Batch open = underWay;
-        String sure = "Stored: " + known.events() + " events, up to line " + known.throughLine() + ", last id "
-                + known.lastId() + exceptions(known);
-        if (open == null) {
-            return known.events() == 0 ? "Nothing was stored" : sure + "; nothing after that";
-        }
-        String lines =
-                open.first() == open.last() ? "line " + open.first() : "lines " + open.first() + " to " + open.last();
-        return (known.events() == 0 ? "" : sure + ". ") + "Unknown: " + lines + ", all or none; nothing after that";
+        return inUnits(done.report(underWay));
     }
 
     /** The last line of a run that worked. */
     String summary() {
-        Done known = done;
-        return (known.events() == 0
-                        ? "0 events"
-                        : known.events() + (known.events() == 1 ? " event" : " events") + ", first " + known.firstId()
-                                + ", last " + known.lastId())
-                + exceptions(known);
+        return done.summary();
     }
 
-    /** Counts the lines that weren't stored as they are. */
-    private String exceptions(Done known) {
-        long texts = rules.allText() ? 0 : known.texts();
-        long leftOut = skipped.sum();
-        return (texts == 0
-                        ? ""
-                        : "; " + texts + (texts == 1 ? " line isn't JSON and is" : " lines aren't JSON and are")
-                                + " stored as text")
-                + (leftOut == 0 ? "" : "; " + leftOut + (leftOut == 1 ? " line" : " lines") + " left out");
+    private String inUnits(String text) {
+        return rules.split() ? text.replaceAll("\\bline(s? \\d)", "element$1") : text;
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.event.chunk.ByteScan;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -68,6 +69,13 @@ record Batch(List<Line> lines, String type) {
     /** Number of lines that are stored as text. */
     long texts() {
         return lines.stream().filter(Line::isText).count();
+    }
+
+    /** Number of lines of text that aren't UTF-8. */
+    long notUtf8() {
+        return lines.stream()
+                .filter(line -> line.isText() && !ByteScan.isUtf8(line.bytes(), 0, line.bytes().length))
+                .count();
     }
 
     /** Content type of the request: envelopes if JSON and text go together. */

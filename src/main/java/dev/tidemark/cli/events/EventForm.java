@@ -3,6 +3,7 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.ContentType;
 import java.nio.charset.StandardCharsets;
 
 /** Forms in which an event is printed, without a line end. */
@@ -43,10 +44,12 @@ enum EventForm {
             byte[] data = fields.raw("data");
             byte[] token = data == null ? fields.raw("text") : data;
             // Control characters could drive the terminal. JSON escapes those below U+0020 already.
-            columns.append(
-                    token == null
-                            ? "(" + event.payload().length + " bytes)"
-                            : new String(token, StandardCharsets.UTF_8).replaceAll("[\\x7f-\\x9f]", "?"));
+            String shown = token != null
+                    ? new String(token, StandardCharsets.UTF_8)
+                    : ContentType.isText(event.contentType())
+                            ? quoted(event.text())
+                            : "(" + event.payload().length + " bytes)";
+            columns.append(shown.replaceAll("[\\x7f-\\x9f]", "?"));
             return columns.toString().getBytes(StandardCharsets.UTF_8);
         }
     };
@@ -54,6 +57,16 @@ enum EventForm {
     /** Description for the help of a command. */
     static final String HELP = "json (the event), data (its payload) or pretty (columns, with local time and its zone);"
             + " default: ${DEFAULT-VALUE}.";
+
+    /** Text that isn't all UTF-8, and so came as Base64, in the form of other text. */
+    private static String quoted(String text) {
+        StringBuilder json = new StringBuilder("\"");
+        for (int i = 0; i < text.length(); i++) {
+ char c = text.charAt(i);
+            json.append(c < 0x20 ? String.format("\\u%04x", (int) c) : c == '"' || c == '\\' ? "\\" + c : c);
+        }
+        return json.append('"').toString();
+    }
 
     abstract byte[] print(Event event);
 }

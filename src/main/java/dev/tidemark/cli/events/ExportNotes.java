@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.event.json.JsonScanner;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Matcher;
@@ -31,6 +32,11 @@ final class ExportNotes {
 
     static boolean isGap(byte[] line) {
         return start(line).startsWith(GAP + "{");
+    }
+
+    /** True for a gap, and for a blank line. */
+    static boolean isNoEvent(byte[] line) {
+        return new JsonScanner(line).space(0, line.length) == line.length || isGap(line);
     }
 
     /** The envelope as the server takes it. */

@@ -1,23 +1,55 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.terminal.Arguments;
+import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.event.id.Problem;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code import STREAM [FILE|-]}: appends exported events under their own ids. */
+/** {@code import STREAM [FILE|-]}: appends events under their own ids, or under ids of their own times. */
 @Command(
         name = "import",
         description = {
-            "Append what 'tidemark export' printed, under the same ids.",
-            "The ids must lie above the stream's last one, so begin with a stream without events."
+            "Append what 'tidemark export' printed, under the same ids, or load history under its own times.",
+            "Events that the stream has already are passed over, so an import can be run again. All others must lie behind the"
+                    + " stream's last event."
         })
 public final class ImportCommand implements Runnable {
     private final Terminal terminal;
 
     @Mixin
     private ServerOptions server = new ServerOptions();
+
+    @Option(
+            names = "--by-time",
+            description =
+                    "Make the ids from the events' times, which must be in order, and not before 2024. A line is an"
+                            + " envelope: {\"data\": …, \"time\": …}.")
+    private boolean byTime;
+
+    @Option(
+            names = "--time-field",
+            paramLabel = "NAME",
+            description =
+                    "With --by-time: a line is the event itself, and this field has its time, such as ts or meta.time.")
+    private @Nullable String timeField;
+
+    @Option(
+            names = "--time-zone",
+            paramLabel = "ZONE",
+            description = "With --by-time: the zone of times that name none, such as UTC or Europe/Paris.")
+    private @Nullable String timeZone;
+
+    @Option(names = "--split", description = InputFile.SPLIT_HELP)
+    private boolean split;
 
     @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
     private String stream = "";
@@ -27,7 +59,7 @@ public final class ImportCommand implements Runnable {
             arity = "0..1",
             paramLabel = "FILE",
             description = "File to read; - or nothing: the standard input.")
-    private String file = AppendCommand.STANDARD_INPUT;
+    private String file = InputFile.STANDARD_INPUT;
 
     public ImportCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -35,6 +67,45 @@ public final class ImportCommand implements Runnable {
 
     @Override
     public void run() {
-        AppendCommand.ofEnvelopes(terminal, server, stream, file).run();
+        String name = Arguments.stream(stream);
+        if (!byTime && (timeField != null || timeZone != null)) {
+            throw CommandFailure.usage("--time-field and --time-zone need --by-time");
+        }
+        InputFile input = new InputFile(file, terminal);
+        LineRules rules = new LineRules(Batch.ENVELOPES, false, BadLines.fail, split);
+        AppendRun run = new AppendRun(
+                server.builder().answerWithin(AppendCommand.ANSWER_WITHIN), name, rules, Retry.parse(null), terminal);
+        if (byTime && !input.isPipe()) {
+            // A history that is stored up to a line out of order can't be completed from the sorted file.
+            TimeIds trial = timeIds();
+            input.check(
+                    run,
+                    (number, line) -> ExportNotes.isNoEvent(line)
+                            ? null
+                            : trial.next(number, line).payload());
+        }
+        TimeIds ids = byTime ? timeIds() : null;
+        try (StoredEvents stored = server.ask(
+                failed -> !failed.type().equals(TidemarkException.NOT_CONNECTED),
+                client -> new StoredEvents(client, name))) {
+            ImportLines lines = new ImportLines(stored, ids);
+            input.sendLines(
+                    run,
+                    InputFile.bufferBytes(null),
+                    lines,
+                    () -> name + ": " + run.summary()
+                            + (lines.passed() == 0
+                                    ? ""
+                                    : "; passed over " + lines.passed() + " that the stream has already"));
+        }
+    }
+
+    private TimeIds timeIds() {
+        try {
+            return new TimeIds(timeField, timeZone == null ? null : ZoneId.of(timeZone));
+        } catch (DateTimeException e) {
+            throw CommandFailure.usage("--time-zone: '" + Problem.quote(String.valueOf(timeZone))
+                    + "' isn't a zone; allowed is UTC, an offset such as +01:00, or a region such as Europe/Paris");
+        }
     }
 }

@@ -9,8 +9,13 @@ import dev.tidemark.event.json.MalformedBody;
  * @param type content type of lines that aren't text, {@link Batch#JSON_LINES} or {@link Batch#ENVELOPES}
  * @param allText true if each line is text, whatever it holds
  * @param badLines treatment of the lines that can't be stored as they are
+ * @param split true if the lines are the elements of the input, and are called so
  */
-public record LineRules(String type, boolean allText, BadLines badLines) {
+public record LineRules(String type, boolean allText, BadLines badLines, boolean split) {
+    public LineRules(String type, boolean allText, BadLines badLines) {
+        this(type, allText, badLines, false);
+    }
+
     /** JSON lines, of which each must be good. */
     public static LineRules strict() {
         return new LineRules(Batch.JSON_LINES, false, BadLines.fail);

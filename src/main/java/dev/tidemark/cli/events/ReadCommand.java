@@ -4,6 +4,7 @@ import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.ReadRange;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ public final class ReadCommand implements Runnable {
         TimeCheck times = new TimeCheck(terminal);
         ReadRange range = start.of(ReadRange.all(), times)
                 .parameter("before", before)
-                .parameter("to", to == null ? null : Long.toString(times.parseEnd("--to", to)))
+                .parameter("to", to == null ? null : TimeArgument.parameter(times.parseEnd("--to", to)))
                 .parameter("limit", limit == null ? null : Arguments.count("--limit", limit))
                 .parameter("order", reverse ? "desc" : null)
                 .notingGaps(printer::note);

@@ -31,7 +31,9 @@ final class StartOptions {
     /** The part of a range that begins here. */
     ReadRange of(ReadRange range, TimeCheck check) {
         ReadRange behind = range.parameter("after", after);
-        return from == null ? behind : behind.parameter("from", Long.toString(check.parseStart("--from", from)));
+        return from == null
+                ? behind
+                : behind.parameter("from", TimeArgument.parameter(check.parseStart("--from", from)));
     }
 
     /**
@@ -57,7 +59,7 @@ final class StartOptions {
     /** Subscriptions begin at events, so this looks for the last one before the time. */
     private static Follow at(TidemarkClient client, String stream, long ms) {
         ReadRange before = ReadRange.all()
-                .parameter("to", Long.toString(ms))
+                .parameter("to", TimeArgument.parameter(ms))
                 .newestFirst()
                 .limit(1)
                 .takingGaps(gap -> {});

@@ -58,13 +58,21 @@ final class TimeCheck {
         if (first == null || last == null || !first.hasTime() || !last.hasTime()) {
             return;
         }
-        times.forEach((option, ms) -> {
+        boolean warned = false;
+        for (Map.Entry<String, Long> time : times.entrySet()) {
+            long ms = time.getValue();
             if (ms < first.ms() - FAR_MS || ms > last.ms() + FAR_MS) {
-                terminal.note(
-                        option + " is " + TimeArgument.print(ms) + ", far outside the stream: its events are from "
-                                + TimeArgument.print(first.ms()) + " to " + TimeArgument.print(last.ms()));
+                warned = true;
+                terminal.note(time.getKey() + " is " + TimeArgument.print(ms)
+                        + ", far outside the stream: its events are from " + TimeArgument.print(first.ms()) + " to "
+                        + TimeArgument.print(last.ms()));
             }
-        });
+        }
+        if (!warned && times.getOrDefault("--to", Long.MAX_VALUE) <= first.ms()) {
+            terminal.note(
+                    "the range ends before the stream's first event, of " + TimeArgument.print(first.ms())
+                            + ". Events are found by their time of arrival, unless 'tidemark import --by-time' has loaded them");
+        }
     }
 
     private static @Nullable Position position(Seam seam, @Nullable String id) {

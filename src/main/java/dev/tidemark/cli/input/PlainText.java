@@ -10,27 +10,20 @@ import org.jspecify.annotations.Nullable;
  * A stream of text as UTF-8, by the rules of {@link TextEncoding}. Never waits for more bytes than the next character needs, so the lines
  * of a sender that pauses arrive at once. One thread.
  */
-public final class PlainText extends InputStream {
+public final class PlainText extends BlockInput {
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final InputStream in;
     private final byte[] raw = new byte[BUFFER_BYTES];
     private int from;
     private int to;
     private boolean ended;
-    private @Nullable TextEncoding encoding;
+    private volatile @Nullable TextEncoding encoding;
     private boolean atLineStart = true;
     private byte[] decoded = new byte[0];
     private int given;
 
     public PlainText(InputStream in) {
-        this.in = in;
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        super(in);
     }
 
     @Override
@@ -54,9 +47,9 @@ public final class PlainText extends InputStream {
         return count;
     }
 
-    @Override
-    public void close() throws IOException {
-        in.close();
+    /** The encoding of the text; UTF-8 until its start is read. Any thread. */
+    TextEncoding encoding() {
+        return Objects.requireNonNullElse(encoding, TextEncoding.UTF_8);
     }
 
     /** Decodes up to the end of the next line, or of the bytes at hand. Returns false if more bytes are needed first. */

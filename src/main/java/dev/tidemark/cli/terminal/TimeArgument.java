@@ -2,15 +2,14 @@ package dev.tidemark.cli.terminal;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.event.time.TimeText;
+import dev.tidemark.event.time.WrittenTime;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -26,8 +25,6 @@ public final class TimeArgument {
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
     private static final Pattern AGE = Pattern.compile("\\d+[a-zA-Z]+");
-    private static final Pattern WRITTEN = Pattern.compile(
-            "(?<date>\\d{4}-\\d\\d-\\d\\d)?([T ](?=\\d))?(?<time>\\d\\d:\\d\\d(:\\d\\d([.]\\d{1,9})?)?)? ?(?<zone>Z|[+-]\\d\\d:\\d\\d)?");
     private static final DateTimeFormatter PRINTED =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSxxx", Locale.ROOT);
 
@@ -51,7 +48,11 @@ public final class TimeArgument {
             if (AGE.matcher(text).matches()) {
                 return Math.max(0, now.toInstant().toEpochMilli() - Units.parseDurationMs(text));
             }
-            return written(text.toUpperCase(Locale.ROOT), now).toEpochMilli();
+            WrittenTime written = WrittenTime.parseOrNull(text.strip());
+            return written == null ? TimeText.parse(text) : written.toMs(now);
+        } catch (Problem e) {
+            throw CommandFailure.usage(
+                    option + ": " + e.detail().replaceFirst("; allowed is .*", "; allowed is " + FORMS));
         } catch (DateTimeException | IllegalArgumentException e) {
             throw CommandFailure.usage(option + ": '" + Problem.quote(text) + "' isn't a time; allowed is " + FORMS);
         }
@@ -99,18 +100,10 @@ public final class TimeArgument {
         return text.indexOf(':') == 2;
     }
 
-    /** A date, a time or both; a time alone is one of today. */
-    private static Instant written(String text, ZonedDateTime now) {
-        Matcher parts = WRITTEN.matcher(text);
-        if (!parts.matches() || (parts.group("date") == null && parts.group("time") == null)) {
-            throw new DateTimeException("neither date nor time");
-        }
-        String date = parts.group("date") == null ? now.toLocalDate().toString() : parts.group("date");
-        String time = parts.group("time") == null ? "00:00" : parts.group("time");
-        String zone = parts.group("zone");
-        return zone == null
-                ? LocalDateTime.parse(date + "T" + time).atZone(now.getZone()).toInstant()
-                : OffsetDateTime.parse(date + "T" + time + zone).toInstant();
+    /** A time as the parameter of a request. The server would take ten digits for seconds. */
+    public static String parameter(long ms) {
+        String digits = Long.toString(ms);
+        return digits.length() == 10 ? Instant.ofEpochMilli(ms).toString() : digits;
     }
 
     /** The local time with its zone, for people. */

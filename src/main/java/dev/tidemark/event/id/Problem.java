@@ -138,6 +138,11 @@ public final class Problem extends RuntimeException {
         return new Problem(kind, detail(), more, getCause());
     }
 
+    /** The same problem in other words. */
+    public Problem saying(String detail) {
+        return new Problem(kind, detail, fields, getCause());
+    }
+
     /** The same problem with a cause, for the log. */
     public Problem causedBy(Throwable cause) {
         return new Problem(kind, detail(), fields, cause);

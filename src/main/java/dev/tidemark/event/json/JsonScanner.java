@@ -16,6 +16,9 @@ import java.util.Arrays;
  * and names. Tests use Jackson as the oracle.
  */
 public final class JsonScanner {
+    /** The way out for text in another encoding. */
+    public static final String TO_UTF_8 = "convert the text, for example with iconv -f WINDOWS-1252 -t UTF-8";
+
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
     private static final byte[] NULL = {'n', 'u', 'l', 'l'};
@@ -124,6 +127,22 @@ public final class JsonScanner {
         return start + word.length;
     }
 
+    /** A value that was passed, on one line: as it is if it has no line break, else without the white space between its tokens. */
+    public byte[] onOneLine(int from, int to) {
+        if (!ByteScan.hasLineBreak(bytes, from, to)) {
+            return Arrays.copyOfRange(bytes, from, to);
+        }
+        byte[] line = new byte[to - from];
+        int length = 0;
+        for (int at = from; at < to; ) {
+            int end = bytes[at] == '"' ? string(at, to) : at + 1;
+            System.arraycopy(bytes, at, line, length, end - at);
+            length += end - at;
+            at = space(end, to);
+        }
+        return Arrays.copyOf(line, length);
+    }
+
     /** Passes a string, from quote to quote. */
     public int string(int start, int to) {
         int at = start + 1;
@@ -158,7 +177,7 @@ public final class JsonScanner {
     private void checkUtf8(int from, int to) {
         int invalid = ByteScan.invalidUtf8(bytes, from, to);
         if (invalid >= 0) {
-            throw new MalformedBody(invalid, "not valid UTF-8: " + shown(invalid));
+            throw new MalformedBody(invalid, "not valid UTF-8: " + shown(invalid) + "; " + TO_UTF_8);
         }
     }
 

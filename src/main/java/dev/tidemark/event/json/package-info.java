@@ -1,4 +1,4 @@
-/** The check of JSON text. */
+/** The check of JSON text, and the reader of envelopes. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.event.json;

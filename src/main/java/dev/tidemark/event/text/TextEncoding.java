@@ -58,6 +58,11 @@ public enum TextEncoding {
         return Arrays.stream(ALL).anyMatch(encoding -> encoding.beginsMark(head, 0, length));
     }
 
+    /** True if a text begins with a byte order mark. */
+    public static boolean isMarked(byte[] text) {
+        return of(text, text.length).isMark(text, 0, text.length);
+    }
+
     /** A whole text as UTF-8, without the marks and NULs at its start. Returns the same array if there is nothing to change. */
     public static byte[] toUtf8(byte[] text) {
         TextEncoding encoding = of(text, text.length);

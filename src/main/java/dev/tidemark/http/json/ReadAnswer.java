@@ -50,6 +50,7 @@ public final class ReadAnswer {
     private final List<Gap> gaps = new ArrayList<>();
     private JsonOut out = new JsonOut(0);
     private @Nullable Cursor cursor;
+    private @Nullable String hint;
     private boolean complete = true;
     private long bytes;
     private int pullBytes;
@@ -73,7 +74,9 @@ public final class ReadAnswer {
         pullBytes = lines ? PULL_BYTES_FIRST : PULL_BYTES;
     }
 
-    public void start() {
+    /** @param hint tells the client at the end that the request probably doesn't say what was meant; may be null */
+    public void start(@Nullable String hint) {
+        this.hint = hint;
         exchange.on(reads.scan(name, request), scan -> {
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);
@@ -170,8 +173,16 @@ public final class ReadAnswer {
     }
 
     /** Writes the last line, which shows that the answer wasn't cut off. */
-    public static void endLine(Cursor cursor, boolean complete, JsonOut out) {
-        out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete + "}\n");
+    public static void endLine(Cursor cursor, boolean complete, @Nullable String hint, JsonOut out) {
+        out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete);
+        close(hint, out);
+    }
+
+    private static void close(@Nullable String hint, JsonOut out) {
+        if (hint != null) {
+            out.ascii(",\"hint\":").string(hint);
+        }
+        out.ascii("}\n");
     }
 
     // ---- JSON
@@ -201,7 +212,8 @@ public final class ReadAnswer {
             separator = ",{";
         }
         out.ascii(gaps.isEmpty() ? ",\"gaps\":[]" : "]");
-        out.ascii(",\"seam\":").seam(seam).ascii("}\n");
+        out.ascii(",\"seam\":").seam(seam);
+        close(hint, out);
     }
 
     // ---- the end
@@ -210,7 +222,7 @@ public final class ReadAnswer {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
         if (lines) {
             if (control) {
-                endLine(reached, complete, out);
+                endLine(reached, complete, hint, out);
             }
             exchange.last(form, out);
         } else {

@@ -4,14 +4,17 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
-import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.json.EnvelopeReader;
 import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.json.MalformedBody;
+import dev.tidemark.event.text.TextEncoding;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,21 +45,41 @@ public final class BodyParser {
         if (body.length > limits.bodyBytesMax()) {
             throw bodyTooLarge(limits.bodyBytesMax(), "the body");
         }
-        JsonScanner scanner = new JsonScanner(body);
         try {
-            return switch (format.form()) {
-                case RAW -> List.of(one(body, format.type(), time));
-                case JSON -> {
-                    NewEvent event = one(body, format.type(), time);
-                    scanner.exactlyOneValue(0, body.length);
-                    yield List.of(event);
-                }
-                case LINES -> lines(body, scanner, time, null);
-                case ENVELOPES -> lines(body, scanner, time, new EnvelopeReader(body, scanner, time));
-            };
+            if (format.split()
+                    || format.form() == BodyFormat.Form.LINES
+                    || format.form() == BodyFormat.Form.ENVELOPES) {
+                return new Batch(format, body, time).read();
+            }
+            NewEvent event = one(body, format.type(), time);
+            if (format.form() == BodyFormat.Form.JSON) {
+                new JsonScanner(body).exactlyOneValue(0, body.length);
+            }
+            return List.of(event);
         } catch (MalformedBody e) {
-            throw located(body, e);
+            throw advised(located(body, e), BodyAdvice.ofMalformed(format, body));
+        } catch (Problem e) {
+            throw e.kind() == Problem.Kind.TOO_LARGE ? advised(e, BodyAdvice.ofTooLarge(format, body)) : e;
         }
+    }
+
+    /** Reads a CloudEvent of binary mode, whose body is its data. Throws as {@link #parse(BodyFormat, byte[], long)} does. */
+    public List<NewEvent> parse(CloudEvent attributes, BodyFormat format, byte[] data, long time) {
+        boolean isJson = format.form() == BodyFormat.Form.JSON;
+        if (data.length > 0) {
+            var unused = parse(isJson ? format : new BodyFormat(BodyFormat.Form.RAW, format.type()), data, time);
+        }
+        // JSON lines are no JSON value, so they are kept as bytes.
+        String type = isJson || format.form() == BodyFormat.Form.RAW ? format.type() : ContentType.OCTET_STREAM;
+        return parse(
+                new BodyFormat(BodyFormat.Form.JSON, CloudEvent.STRUCTURED), attributes.structured(type, data), time);
+    }
+
+    /** The advice stands in the text, and once more alone, so that a client with other ways out can put its own there. */
+    private static Problem advised(Problem problem, @Nullable String advice) {
+        return advice == null
+                ? problem
+                : problem.saying(problem.detail() + "; " + advice).with("hint", advice);
     }
 
     private NewEvent one(byte[] body, String type, long time) {
@@ -66,30 +89,101 @@ public final class BodyParser {
         return new NewEvent(body, type, time, null);
     }
 
-    /**
-     * Reads one event from each line that isn't blank. A line ends at LF, CRLF or the end of the body. If times are refused, the sender gets
-     * all lines with such times in one answer.
-     *
-     * @param envelopes reads the lines; null if each line is the event itself
-     */
-    private List<NewEvent> lines(byte[] body, JsonScanner scanner, long time, @Nullable EnvelopeReader envelopes) {
-        List<NewEvent> events = new ArrayList<>();
-        List<Integer> refusedLines = new ArrayList<>();
-        Problem refused = null;
-        int line = 0;
-        int lineFeed;
-        for (int start = 0; start < body.length; start = lineFeed + 1) {
-            lineFeed = ByteScan.lineFeed(body, start, body.length);
-            line++;
-            if (scanner.space(start, lineFeed) == lineFeed) {
-                continue;
+    /** The events of a body that holds several. If times are refused, the sender gets all lines with such times in one answer. */
+    private final class Batch {
+        private final BodyFormat format;
+        private final byte[] body;
+        private final long time;
+        private final JsonScanner scanner;
+        private final @Nullable EnvelopeReader envelopes;
+        private final List<NewEvent> events = new ArrayList<>();
+        private final Set<Integer> refusedLines = new LinkedHashSet<>();
+        private @Nullable Problem refused;
+        private int line = 1;
+        /** Index up to which the line feeds are counted in {@link #line}. */
+        private int counted;
+
+        Batch(BodyFormat format, byte[] body, long time) {
+            this.format = format;
+            this.body = body;
+            this.time = time;
+            scanner = new JsonScanner(body);
+            envelopes = format.form() == BodyFormat.Form.ENVELOPES ? new EnvelopeReader(body, scanner, time) : null;
+        }
+
+        List<NewEvent> read() {
+            if (format.split()) {
+                values();
+            } else {
+                lines();
             }
-            int end = lineFeed > start && body[lineFeed - 1] == '\r' ? lineFeed - 1 : lineFeed;
+            if (refused != null) {
+                throw refused.with("lines", List.copyOf(refusedLines));
+            }
+            if (events.isEmpty()) {
+                throw new Problem(
+                        Problem.Kind.BAD_BODY,
+                        "the body has only blank lines" + (format.split() ? " and empty arrays" : "")
+                                + "; at least one event is needed");
+            }
+            return events;
+        }
+
+        /** Takes each line that isn't blank. */
+        private void lines() {
+            TextEncoding text = TextEncoding.UTF_8;
+            for (int next = 0; next < body.length; line++) {
+                int start = text.lineStart(body, next, body.length);
+                int lineEnd = text.lineEnd(body, start, body.length);
+                next = lineEnd < 0 ? body.length : lineEnd;
+                int end = text.textEnd(body, start, next);
+                if (scanner.space(start, end) < end) {
+                    take(start, end);
+                }
+            }
+        }
+
+        /** Takes each value, or its elements if it is an array. */
+        private void values() {
+            int to = body.length;
+            for (int at = nextValue(0); at < to; at = nextValue(at)) {
+                if (body[at] != '[') {
+                    at = value(at);
+                    continue;
+                }
+                at = scanner.space(at + 1, to);
+                boolean more = at == to || body[at] != ']';
+                while (more) {
+                    at = scanner.space(value(at), to);
+                    more = at == to || body[at] != ']';
+                    at = more ? scanner.space(scanner.pass(',', "',' or ']'", at, to), to) : at;
+                }
+                at++;
+            }
+        }
+
+        private int nextValue(int from) {
+            return scanner.space(
+                    TextEncoding.UTF_8.lineStart(body, scanner.space(from, body.length), body.length), body.length);
+        }
+
+        private int value(int start) {
+            int end = scanner.value(start, body.length);
+            // Without this, 2026-01-31 would be three numbers.
+            if (end < body.length && "\"]}".indexOf(body[end - 1]) < 0 && ",] \t\r\n".indexOf(body[end]) < 0) {
+                scanner.end(end, body.length);
+            }
+            for (; counted < start; counted++) {
+                line += body[counted] == '\n' ? 1 : 0;
+            }
+            take(start, end);
+            return end;
+        }
+
+        private void take(int start, int end) {
             checkRoom(events, line);
             try {
-                NewEvent event = envelopes == null
-                        ? plain(scanner, body, start, end, time, line)
-                        : envelopes.read(start, end, line);
+                NewEvent event = envelopes == null ? plain(start, end) : envelopes.read(start, end, line);
                 checkSize(event.payload().length, line);
                 checkId(events, event, start);
                 events.add(event);
@@ -103,18 +197,14 @@ public final class BodyParser {
                 }
             }
         }
-        if (refused != null) {
-            throw refused.with("lines", List.copyOf(refusedLines));
-        }
-        if (events.isEmpty()) {
-            throw new Problem(Problem.Kind.BAD_BODY, "the body has only blank lines; at least one event is needed");
-        }
-        return events;
-    }
 
-    private static NewEvent plain(JsonScanner scanner, byte[] body, int start, int end, long time, int line) {
-        scanner.exactlyOneValue(start, end);
-        return new NewEvent(Arrays.copyOfRange(body, start, end), ContentType.JSON, time, null, line, false);
+        private NewEvent plain(int start, int end) {
+            if (format.split()) {
+                return new NewEvent(scanner.onOneLine(start, end), format.type(), time, null, line, false);
+            }
+            scanner.exactlyOneValue(start, end);
+            return new NewEvent(Arrays.copyOfRange(body, start, end), format.type(), time, null, line, false);
+        }
     }
 
     private void checkRoom(List<NewEvent> events, int line) {

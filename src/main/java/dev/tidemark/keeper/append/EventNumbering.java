@@ -177,16 +177,26 @@ public final class EventNumbering {
         for (NewEvent event : events) {
             Position id = Objects.requireNonNull(event.importId()).position();
             if (!id.isAfter(last) || id.ms() > context.clock.latestMs()) {
-                String shown = EventId.fits(last) ? EventId.of(last).toString() : "none";
-                return new Problem(
-                                Problem.Kind.NONMONOTONIC,
-                                "id " + event.importId() + " can't be imported: it must be above the stream's last id "
-                                        + shown + " and not ahead of the clock")
-                        .with("last", shown);
+                return notImportable(event, id, last);
             }
             last = id;
         }
         return null;
+    }
+
+    private Problem notImportable(NewEvent event, Position id, Position last) {
+        String shown = EventId.fits(last) ? EventId.of(last).toString() : "none";
+        boolean belowFence = !id.isAfter(last) && Mint.isFence(last) && id.isAfter(stream.newest());
+        return new Problem(
+                        Problem.Kind.NONMONOTONIC,
+                        "line " + event.line() + ": id " + event.importId()
+                                + " can't be imported: it must be above the stream's last id " + shown
+                                + " and not ahead of the clock"
+                                + (belowFence
+                                        ? ". After a kill or an outage of the server, all earlier ids count as used, so"
+                                                + " import into a new stream"
+                                        : ""))
+                .with("last", shown);
     }
 
     // ---- ordinals of appends that weren't stored ----

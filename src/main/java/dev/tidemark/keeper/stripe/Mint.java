@@ -49,7 +49,7 @@ public final class Mint {
     }
 
     /** True for a position that {@link #fence} made, in any stripe. */
-    static boolean isFence(Position position) {
+    public static boolean isFence(Position position) {
         return position.seq() <= EventId.LOW_MASK && (position.seq() & FENCE) == FENCE;
     }
 

@@ -21,6 +21,11 @@ class BodyFormatTest {
         "application/vnd.api+json;version=1,            JSON,      application/vnd.api+json",
         "application/x-ndjson,                          LINES,     application/json",
         "application/ndjson;charset=utf-8,              LINES,     application/json",
+        "application/jsonlines,                         LINES,     application/json",
+        "application/x-jsonlines,                       LINES,     application/json",
+        "application/x-jsonl,                           LINES,     application/json",
+        "application/json-lines,                        LINES,     application/json",
+        "text/x-ndjson,                                 LINES,     application/json",
         "application/JSONL,                             LINES,     application/json",
         "application/vnd.tidemark.events+ndjson,        ENVELOPES, application/json",
         "text/plain;charset=utf-8,                      RAW,       text/plain;charset=utf-8",
@@ -65,7 +70,8 @@ class BodyFormatTest {
     void refusesOtherCharsetsAndWhatIsNoType(String header) {
         assertEquals(
                 Problem.Kind.UNSUPPORTED_TYPE,
-                assertThrows(Problem.class, () -> BodyFormat.of(header)).kind());
+                assertThrows(Problem.class, () -> BodyFormat.of(header).decode(new byte[] {'"', (byte) 0xe9, '"'}))
+                        .kind());
     }
 
     @ParameterizedTest

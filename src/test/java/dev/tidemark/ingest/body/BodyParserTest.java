@@ -157,7 +157,7 @@ class BodyParserTest {
         assertAt(6, 1, refusal(NDJSON, "\n1\n\r\n2\n \nnope"));
         assertAt(2, 5, refusal(NDJSON, "1\n\"é\" 2\n"));
         assertAt(3, 3, refusal("application/json", "{\n\n  x}"));
-        assertAt(1, 1, refusal(NDJSON, "\ufeff{}\n"));
+        assertAt(1, 1, refusal("application/json", "\ufeff{}\n"));
         assertAt(2, 7, refusal(NDJSON, "1\n{\"a\":1\r\n2}\n"));
     }
 
@@ -249,7 +249,11 @@ class BodyParserTest {
         for (int round = 0; round < 20_000; round++) {
             byte[] bad = json.mutated();
             String text = new String(bad, StandardCharsets.ISO_8859_1);
-            if (text.contains("\n") || text.isBlank()) {
+            // Marks and NULs at the start of a line are no part of it.
+            if (text.contains("\n")
+                    || text.isBlank()
+                    || text.startsWith("\0")
+                    || text.startsWith("\u00ef\u00bb\u00bf")) {
                 continue;
             }
             byte[] body =

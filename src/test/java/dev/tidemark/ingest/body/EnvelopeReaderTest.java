@@ -119,11 +119,12 @@ class EnvelopeReaderTest {
                 "{\"base64\":\"/w==\",\"content_type\":\"application/a+json\"}      | base64: the content_type is JSON, but byte 1",
                 "{\"data\":1,\"id\":7}                                | id must be a string",
                 "{\"data\":1,\"id\":\"EVT1\"}                         | id: not an event id: 'EVT1'",
-                "{\"data\":1,\"time\":true}                           | time must be an RFC 3339 string or a whole number",
-                "{\"data\":1,\"time\":1.5}                            | time must be an RFC 3339 string or a whole number",
-                "{\"data\":1,\"time\":1e12}                           | time must be an RFC 3339 string or a whole number",
+                "{\"data\":1,\"time\":true}                           | time: 'true' isn't a time",
+                "{\"data\":1,\"time\":1.5}                            | time: '1.5' isn't a time: a Unix time with a fraction",
+                "{\"data\":1,\"time\":1e11}                           | time: '1e11' isn't a time",
                 "{\"data\":1,\"time\":\"yesterday\"}                  | time: 'yesterday' isn't a time",
-                "{\"data\":1,\"time\":\"1517365101235\"}              | time: '1517365101235' isn't a time"
+                "{\"data\":1,\"time\":\"2018-01-31T02:18\"}           | the zone is missing",
+                "{\"id\":1,\"cursor\":2,\"at\":3,\"data\":1}            | 'tidemark export' prints envelopes"
             })
     @Tag("R19")
     void refusesWithTheLineAndTheReason(String envelope, String reason) {
@@ -150,6 +151,11 @@ class EnvelopeReaderTest {
                 List.of(1_517_365_101_235L, 1_517_365_101_235L, HEADER_TIME),
                 events.stream().map(NewEvent::time).toList());
         assertEquals(Event.NO_TIME, one("{\"data\":3}").time());
+        assertEquals(
+                Event.NO_TIME, one("{\"data\":3,\"time\":null,\"id\":null}").time());
+        assertEquals(
+                1517365101235L, one("{\"data\":3,\"time\":\"1517365101235\"}").time());
+        assertEquals(1517365101235L, one("{\"data\":3,\"time\":1517365101.235}").time());
     }
 
     @Test

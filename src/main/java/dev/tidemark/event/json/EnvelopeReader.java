@@ -1,12 +1,10 @@
-package dev.tidemark.ingest.body;
+package dev.tidemark.event.json;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.json.JsonScanner;
-import dev.tidemark.event.json.MalformedBody;
-import dev.tidemark.ingest.EventTime;
+import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -15,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *  {"data": any JSON | "text": "…" | "base64": "…",    exactly one; data is kept as sent, byte for byte
- *   "time": RFC 3339 string or whole Unix time,         optional
+ *   "time": a string or a number, see {@link TimeText},   optional
  *   "content_type": "…",                                optional; by default application/json, text/plain, application/octet-stream
  *   "id": "EVT…"}                                       optional
  * </pre>
  *
- * An export's {@code redis_id} is passed over. Other keys and repeated ones are refused. One thread, one body.
+ * An export's {@code redis_id} is passed over, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
  */
-final class EnvelopeReader {
+public final class EnvelopeReader {
     private static final String TEXT_PLAIN = "text/plain";
 
     /** The keys of an envelope. */
@@ -62,13 +61,20 @@ final class EnvelopeReader {
     private final byte[] bytes;
     private final JsonScanner scanner;
     private final long defaultTime;
+    private final ToLongFunction<String> times;
     private final Map<Key, Span> values = new EnumMap<>(Key.class);
 
     /** @param defaultTime claimed time of envelopes without one of their own, or {@link dev.tidemark.event.Event#NO_TIME} */
-    EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime) {
+    public EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime) {
+        this(bytes, scanner, defaultTime, TimeText::parse);
+    }
+
+    /** @param times reads the text of a time; throws as {@link TimeText} does */
+    public EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime, ToLongFunction<String> times) {
         this.bytes = bytes;
         this.scanner = scanner;
         this.defaultTime = defaultTime;
+        this.times = times;
     }
 
     /**
@@ -78,10 +84,12 @@ final class EnvelopeReader {
      * @throws MalformedBody if the text isn't an envelope
      * @throws Problem {@link Problem.Kind#TIME_REFUSED} if the time is outside what can be claimed
      */
-    NewEvent read(int from, int to, int line) {
+    public NewEvent read(int from, int to, int line) {
         values.clear();
         int start = scanner.space(from, to);
         scanKeys(start, to);
+        values.entrySet()
+                .removeIf(member -> !Key.PAYLOADS.contains(member.getKey()) && bytes[member.getValue().from] == 'n');
         List<Key> payloads = Key.PAYLOADS.stream().filter(values::containsKey).toList();
         if (payloads.size() != 1) {
             throw new MalformedBody(
@@ -97,6 +105,7 @@ final class EnvelopeReader {
         int at = scanner.space(scanner.pass('{', "an envelope, a JSON object", start, to), to);
         StringBuilder unknown = new StringBuilder();
         int unknownAt = -1;
+        boolean isOfRead = false;
         boolean more = at == to || bytes[at] != '}';
         while (more) {
             int value = scanner.name(at, to);
@@ -106,6 +115,7 @@ final class EnvelopeReader {
             if (key == null) {
                 unknownAt = unknownAt < 0 ? at : unknownAt;
                 unknown.append(unknown.isEmpty() ? "" : ", ").append(name);
+                isOfRead |= name.equals("cursor");
             } else if (values.put(key, new Span(value, end)) != null) {
                 throw new MalformedBody(at, "the key '" + name + "' is repeated");
             }
@@ -118,7 +128,10 @@ final class EnvelopeReader {
             throw new MalformedBody(
                     unknownAt,
                     "unknown keys in the envelope: " + Problem.quote(unknown)
-                            + "; allowed are data, text, base64, time, content_type, id");
+                            + "; allowed are data, text, base64, time, content_type, id"
+                            + (isOfRead
+                                    ? "; this is an event as 'tidemark read' prints it, and 'tidemark export' prints envelopes"
+                                    : ""));
         }
     }
 
@@ -128,7 +141,7 @@ final class EnvelopeReader {
             return switch (payload) {
                 case DATA -> ContentType.JSON;
                 case TEXT -> TEXT_PLAIN;
-                default -> BodyFormat.OCTET_STREAM;
+                default -> ContentType.OCTET_STREAM;
             };
         }
         String type;
@@ -183,22 +196,16 @@ final class EnvelopeReader {
             return defaultTime;
         }
         try {
-            if (bytes[span.from] == '"') {
-                return EventTime.parseRfc3339(text(span.from, span.to));
-            }
-            String number = new String(bytes, span.from, span.to - span.from, StandardCharsets.UTF_8);
-            if (EventTime.isWhole(number)) {
-                return EventTime.parseUnix(number);
-            }
+            return times.applyAsLong(
+                    bytes[span.from] == '"'
+                            ? text(span.from, span.to)
+                            : new String(bytes, span.from, span.to - span.from, StandardCharsets.UTF_8));
         } catch (Problem e) {
             if (e.kind() == Problem.Kind.TIME_REFUSED) {
                 throw e;
             }
             throw new MalformedBody(span.from, "time: " + e.detail());
         }
-        throw new MalformedBody(
-                span.from,
-                "time must be an RFC 3339 string or a whole number of Unix seconds (ten digits) or milliseconds");
     }
 
     private @Nullable EventId id() {

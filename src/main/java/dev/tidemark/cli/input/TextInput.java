@@ -1,0 +1,38 @@
+package dev.tidemark.cli.input;
+
+import dev.tidemark.event.text.TextEncoding;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** A file or a pipe as lines of UTF-8: unpacked, decoded, and split into elements if that is asked for. One thread. */
+public final class TextInput extends BlockInput {
+    /** Longest line, and longest element. */
+    public static final int LINE_BYTES_MAX = 64 << 20;
+
+    private final PlainText text;
+    private final InputStream lines;
+    private final boolean pauses;
+
+    /** @param pauses false for a file, whose next bytes are always there */
+    public TextInput(InputStream raw, boolean split, boolean pauses) {
+        super(raw);
+        text = new PlainText(new Unpacked(raw));
+        lines = split ? new ElementLines(text, LINE_BYTES_MAX) : text;
+        this.pauses = pauses;
+    }
+
+    @Override
+    public int read(byte[] into, int at, int length) throws IOException {
+        return length == 0 ? 0 : lines.read(into, at, length);
+    }
+
+    @Override
+    public int available() {
+        return pauses ? 0 : 1;
+    }
+
+    /** The encoding that the input has, as far as that is known. Any thread. */
+    public TextEncoding encoding() {
+        return text.encoding();
+    }
+}

@@ -1,0 +1,69 @@
+package dev.tidemark.ingest.body;
+
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.event.text.OtherFormat;
+import dev.tidemark.event.text.TextEncoding;
+import org.jspecify.annotations.Nullable;
+
+/** The way out for a sender whose body is something else than its headers say. Looks only at the start of a body. Any thread. */
+public final class BodyAdvice {
+    private static final String SPLIT =
+            "To store each element as an event of its own, add ?split=true, or send one element a line as application/x-ndjson.";
+
+    private BodyAdvice() {}
+
+    /** The hint for a body that was stored as one event, although the sender probably meant something else; else null. */
+    public static @Nullable String ofOneEvent(BodyFormat format, boolean typed, byte[] body) {
+        if (format.form() != BodyFormat.Form.RAW) {
+            return isArray(format, body) ? "The array was stored as one event. " + SPLIT : null;
+        }
+        if (format.type().startsWith("text/csv")) {
+            return "CSV isn't parsed: the body was stored as one event. Send one JSON object a row as application/x-ndjson.";
+        }
+        // Browsers call every string text/plain.
+        boolean mayBeJson = !typed || (ContentType.base(format.type()).equals("text/plain") && first(body) == '{');
+        return mayBeJson && (OtherFormat.isJsonLine(body, body.length) || isJsonWithoutLines(body))
+                ? "The body looks like JSON, but was stored as one event of " + format.type()
+                        + ". Send 'Content-Type: application/json', or 'application/x-ndjson' for one event a line."
+                : null;
+    }
+
+    /** The advice for an event that is too large; null if there is none. */
+    static @Nullable String ofTooLarge(BodyFormat format, byte[] body) {
+        return isArray(format, body) ? "it is an array, and ?split=true makes an event of each element" : null;
+    }
+
+    /** The advice for a body that isn't JSON as its format asks; null if there is none. */
+    static @Nullable String ofMalformed(BodyFormat format, byte[] body) {
+        String binary = OtherFormat.binary(body, body.length);
+        if (binary != null) {
+            return binary + (body[0] == 0x1f ? ", or send 'Content-Encoding: gzip'" : "");
+        }
+        int head = Math.min(body.length, OtherFormat.HEAD_BYTES_MAX);
+        if (format.split()) {
+            return OtherFormat.csv(body, head, TextEncoding.UTF_8);
+        }
+        if (format.form() == BodyFormat.Form.JSON && OtherFormat.isJsonLine(body, body.length)) {
+            return "for one event a line, send 'Content-Type: application/x-ndjson'";
+        }
+        if (isJsonWithoutLines(body)) {
+            return "this is JSON, but not one value a line; add ?split=true, which takes any layout and opens arrays. If"
+                    + " curl -d has removed the line ends, use --data-binary and 'Content-Type: application/x-ndjson'";
+        }
+        return OtherFormat.csv(body, head, TextEncoding.UTF_8);
+    }
+
+    private static boolean isJsonWithoutLines(byte[] body) {
+        return OtherFormat.isJsonWithoutLines(body, Math.min(body.length, OtherFormat.HEAD_BYTES_MAX));
+    }
+
+    private static boolean isArray(BodyFormat format, byte[] body) {
+        return format.form() != BodyFormat.Form.RAW && !format.split() && first(body) == '[';
+    }
+
+    private static int first(byte[] body) {
+        int start = new JsonScanner(body).space(0, body.length);
+        return start < body.length ? body[start] : -1;
+    }
+}
