@@ -62,7 +62,7 @@ enum EventForm {
     private static String quoted(String text) {
         StringBuilder json = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {
- char c = text.charAt(i);
+            char c = text.charAt(i);
             json.append(c < 0x20 ? String.format("\\u%04x", (int) c) : c == '"' || c == '\\' ? "\\" + c : c);
         }
         return json.append('"').toString();
