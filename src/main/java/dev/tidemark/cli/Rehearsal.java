@@ -14,7 +14,8 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Runs the commands of every day once, against answers of its own. {@code bin/tidemark} lets the JVM keep the classes that this loads, so
- * that later commands start in half the time.
+ * that later commands start in half the time. That cache fits one jar and one Java, so no package can bring it along. The JVM's own
+ * ways don't do: {@code AutoCreateSharedArchive} needs Java 19, and {@code ArchiveClassesAtExit} leaves out picocli's old class files.
  */
 final class Rehearsal {
     private static final String EVENTS = """

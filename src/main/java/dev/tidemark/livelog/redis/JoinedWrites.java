@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The client has no setting for that and doesn't show its socket, so the socket is taken from a private field. If there is no such
  * field, as in another version of the client, every command has its own write as before.
+ *
+ * <p>The client's own {@code batch} doesn't do, because it answers all commands or none. Nor does one script for several requests, because
+ * its refusal would be that of all.
  */
 final class JoinedWrites {
     private static final Logger LOG = LoggerFactory.getLogger(JoinedWrites.class);

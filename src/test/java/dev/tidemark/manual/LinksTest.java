@@ -1,0 +1,72 @@
+package dev.tidemark.manual;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Links between pages lead somewhere, and the README leads to every page. */
+class LinksTest {
+    private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)\\s]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+
+    @Test
+    void everyLinkLeadsToAFileAndAHeading() throws IOException {
+        List<String> broken = new ArrayList<>();
+        for (Page page : Page.all()) {
+            links(page).stream()
+                    .filter(link -> !leadsSomewhere(page, link))
+                    .forEach(link -> broken.add(page.file() + ": " + link));
+        }
+        assertEquals(List.of(), broken);
+    }
+
+    @Test
+    void theReadmeLinksEveryPageOfTheManual() throws IOException {
+        List<String> linked = links(Page.of("README.md"));
+        List<String> missing = Page.all().stream()
+                .map(page -> page.file().toString())
+                .filter(file -> file.startsWith("docs/") && !linked.contains(file))
+                .toList();
+        assertEquals(List.of(), missing);
+    }
+
+    @Test
+    void theSettingsNameOnlyPagesThatExist() {
+        List<Path> named = Pattern.compile("docs/[a-z-]+\\.md")
+                .matcher(Page.of("conf/tidemark.yaml").text())
+                .results()
+                .map(found -> Path.of(found.group()))
+                .toList();
+        assertTrue(!named.isEmpty() && named.stream().allMatch(Files::exists), named::toString);
+    }
+
+    private static List<String> links(Page page) {
+        return LINK.matcher(page.prose()).results().map(found -> found.group(1)).toList();
+    }
+
+    private static boolean leadsSomewhere(Page from, String link) {
+        String[] parts = link.split("#", 2);
+        Path target = parts[0].isEmpty() ? from.file() : from.file().resolveSibling(parts[0]);
+        return Files.exists(target)
+                && (parts.length == 1 || anchors(Page.of(target.toString())).contains(parts[1]));
+    }
+
+    /** The anchors that GitHub and its like make of headings. */
+    private static List<String> anchors(Page page) {
+        return HEADING.matcher(page.prose())
+                .results()
+                .map(found -> found.group(1)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceAll("[^\\w -]", "")
+                        .replace(' ', '-'))
+                .toList();
+    }
+}
