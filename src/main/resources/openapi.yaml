@@ -965,7 +965,7 @@ components:
           description: The id that an exported event had in Redis. It is ignored.
         time:
           description: The time that the event claims, as RFC 3339 or Unix time.
-          type: [string, number, 'null']
+          type: [string, integer, number, 'null']
         content_type: {type: string}
         id:
           description: Imports the event under this id, which must be above the stream's last one.
