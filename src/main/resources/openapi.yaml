@@ -13,8 +13,14 @@ info:
     same request can succeed later. Every path can also answer 403 (the `Host` or `Origin` isn't this server's), 408, 414, 417,
     431, 500 and 501, by the rules of HTTP.
 
-    Requests may have times as RFC 3339 or as whole Unix times: a number of ten digits is in seconds, any other in milliseconds.
-    Answers have Unix milliseconds.
+    Requests may have times as RFC 3339, in other usual forms with a zone, or as Unix times: a number of ten digits is in seconds, any
+    other in milliseconds. Answers have Unix milliseconds.
+
+    Tails, ranges, and single events of JSON or text come with `Content-Encoding: gzip` if `Accept-Encoding` allows it, except for
+    whole answers of up to 8 KiB, HTTP/1.0 and subscriptions.
+
+    A request below `/v1/streams/{stream}` may repeat the percent-encoded name in the header `Tidemark-Stream`. It gets 400 if the
+    path names another stream, as after a proxy has decoded `%2F`.
 
     Answers as `application/x-ndjson` and `text/event-stream` come line by line: their schema here is that of one line, or of
     the `data` of one event. WebSocket messages are described in `/asyncapi.yaml`.
@@ -26,6 +32,7 @@ servers:
 security:
   - {}
   - token: []
+  - basic: []
 tags:
   - name: events
     description: Append and read events.
@@ -722,6 +729,10 @@ components:
       type: http
       scheme: bearer
       description: A token of `tidemark token create`, or a JSON Web Token.
+    basic:
+      type: http
+      scheme: basic
+      description: The token as the password, with any user name. Not taken from pages of other origins. The server never asks for it.
 
   parameters:
     stream:

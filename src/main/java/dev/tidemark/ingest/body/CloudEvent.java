@@ -10,6 +10,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -104,7 +105,7 @@ public final class CloudEvent {
      */
     byte[] structured(String type, byte[] data) {
         ByteArrayOutputStream json = new ByteArrayOutputStream(data.length + 256);
-        JsonObject members = new JsonObject(new TreeMap<>(attributes));
+        JsonObject members = new JsonObject(new LinkedHashMap<>(attributes));
         // Without a type, the specification takes data for JSON.
         boolean isJson = data.length > 0
                 && (attributes.containsKey("datacontenttype") ? ContentType.isJson(type) : isJson(data));
