@@ -37,6 +37,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <!-- The client's jar and its POM, without their endings. -->
     <client>${project.build.directory}/tidemark-client</client>
+    <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
+    <test.jvms>2</test.jvms>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->
     <jvm.opens>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</jvm.opens>
   </properties>
@@ -425,7 +427,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} -Xmx1g</argLine>
+          <argLine>${jvm.opens} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <forkCount>${test.jvms}</forkCount>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
@@ -433,7 +436,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} -Xmx1g</argLine>
+          <argLine>${jvm.opens} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <forkCount>${test.jvms}</forkCount>
           <trimStackTrace>false</trimStackTrace>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <systemPropertyVariables>

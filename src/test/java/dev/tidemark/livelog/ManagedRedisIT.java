@@ -9,6 +9,7 @@ import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.server.Program;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,12 +67,12 @@ final class ManagedRedisIT {
         assertEquals(0, openssl.waitFor());
         RedisBinary installed = RedisBinary.find(
                 String.valueOf(Path.of(Program.REDIS_SERVER.path()).getParent()), dir);
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         try (RedisProcess redis = RedisProcess.start(
                 installed,
                 ("--tls-port " + port + " --tls-cert-file " + cert + " --tls-key-file " + key
                                 + " --tls-ca-cert-file " + cert
-                                + " --tls-cluster yes --cluster-enabled yes --cluster-port " + RedisProcess.freePort()
+                                + " --tls-cluster yes --cluster-enabled yes --cluster-port " + TestJvms.freePort()
                                 + " --cluster-announce-ip 127.0.0.1 --cluster-node-timeout 500 --cluster-require-full-coverage no")
                         .split(" "))) {
             assertEquals(List.of("OK"), redis.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383"));

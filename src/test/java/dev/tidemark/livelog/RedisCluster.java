@@ -1,6 +1,7 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.archive.Trees;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,7 +78,7 @@ public final class RedisCluster implements AutoCloseable {
     }
 
     private static int port() throws IOException {
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         return port <= PORT_MAX ? port : port();
     }
 

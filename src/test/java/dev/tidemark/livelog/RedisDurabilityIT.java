@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.server.TestJvms;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ final class RedisDurabilityIT {
     void aKillTakesNoAcknowledgedBatchAndLeavesNoHalfOne() throws IOException {
         long seed = new SplittableRandom().nextLong();
         SplittableRandom random = new SplittableRandom(seed);
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         long acknowledged = 0;
         for (int round = 0; round < 5; round++) {
             RedisProcess redis = RedisProcess.start(directory, port);
@@ -113,7 +114,7 @@ final class RedisDurabilityIT {
     @Test
     @Tag("F15")
     void aFenceAndAnEmptyStreamSurviveARewriteAndAKill() throws IOException {
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         StripeId empty = new StripeId(stripe.stream(), 1);
         try (RedisProcess redis = RedisProcess.start(directory, port);
                 RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {

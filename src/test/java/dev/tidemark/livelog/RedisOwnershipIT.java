@@ -14,6 +14,7 @@ import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLink;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.server.TestJvms;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -193,7 +194,7 @@ final class RedisOwnershipIT {
 
     @Test
     void aRedisThatIsNotThereIsReportedQuickly() throws java.io.IOException {
-        RedisAddress nowhere = RedisAddress.parse("redis://127.0.0.1:" + RedisProcess.freePort());
+        RedisAddress nowhere = RedisAddress.parse("redis://127.0.0.1:" + TestJvms.freePort());
         RealLiveLog real = new RealLiveLog(RedisSettings.of(nowhere));
         LiveLogException refused =
                 assertThrows(LiveLogException.class, () -> await(real.log().open(false)));

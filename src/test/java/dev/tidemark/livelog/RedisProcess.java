@@ -4,11 +4,11 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class RedisProcess implements AutoCloseable {
 
     /** Starts a certain Redis in the same way. */
     public static RedisProcess start(RedisBinary binary, String... more) throws IOException {
-        return start(binary, Files.createTempDirectory("tidemark-redis"), true, freePort(), more);
+        return start(binary, Files.createTempDirectory("tidemark-redis"), true, TestJvms.freePort(), more);
     }
 
     /** Starts one on files that are the caller's. */
@@ -78,7 +78,7 @@ public final class RedisProcess implements AutoCloseable {
     /** @param host address of this machine, under which {@code primary} and its replicas are reached, and the Sentinel too */
     public static RedisProcess startSentinel(RedisProcess primary, String host) throws IOException {
         Path directory = Files.createTempDirectory("tidemark-sentinel");
-        int port = freePort();
+        int port = TestJvms.freePort();
         Path configuration = Files.write(
                 directory.resolve("sentinel.conf"),
                 List.of(
@@ -120,12 +120,6 @@ public final class RedisProcess implements AutoCloseable {
 
     public static RedisBinary binary() throws IOException {
         return RedisBinary.find(System.getProperty("tidemark.redis.path", ""), Path.of("target", "redis-bin"));
-    }
-
-    public static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private void awaitReady() throws IOException {

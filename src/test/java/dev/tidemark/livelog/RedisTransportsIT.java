@@ -16,6 +16,7 @@ import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.server.Program;
 import dev.tidemark.server.SkippedTests;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +85,7 @@ final class RedisTransportsIT {
         if (!made.waitFor(30, TimeUnit.SECONDS) || made.exitValue() != 0) {
             throw Program.OPENSSL.missing("makes no certificate");
         }
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         String cert = directory.resolve("cert.pem").toString();
         try (RedisProcess redis = RedisProcess.start(
                 "--tls-port",

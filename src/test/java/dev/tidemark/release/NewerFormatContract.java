@@ -8,6 +8,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.server.TestJvms;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
@@ -93,7 +94,7 @@ abstract class NewerFormatContract {
         Path tier = work.resolve("cluster/tier");
         mark(tier);
         try (RedisProcess empty = RedisProcess.start()) {
-            Map<String, String> settings = Release.ofNode(tier, empty.port(), RedisProcess.freePort());
+            Map<String, String> settings = Release.ofNode(tier, empty.port(), TestJvms.freePort());
             assertRefused("cluster", tier, "node", settings, "serve", "--port", "0", "--take-prefix");
         }
     }

@@ -7,6 +7,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.ServerProcess;
 import dev.tidemark.server.Signals;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,7 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     private ServerProcess node(String jar, String name, RedisProcess redis) throws IOException {
-        Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), RedisProcess.freePort());
+        Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
         ServerProcess node = ServerProcess.launchJar(jar, work.resolve(name), settings, "serve", "--port", "0");
         node.awaitReady();
         return node;

@@ -7,6 +7,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.Command;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.server.TestJvms;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -59,8 +60,7 @@ final class Recorder {
             Map<String, String> settings = Release.withTier(work.resolve("tier"));
             // The Redis in the jar is the oldest, so all others can read its files.
             settings.put("PATH", "");
-            String[] flags = {
-                "--source", "redis://127.0.0.1:" + source.port(), "--resp-port", "" + RedisProcess.freePort()
+            String[] flags = {"--source", "redis://127.0.0.1:" + source.port(), "--resp-port", "" + TestJvms.freePort()
             };
             try (ServerProcess server = ServerProcess.start(work.resolve("data"), settings, flags)) {
                 fill(server.api());
@@ -173,9 +173,9 @@ final class Recorder {
     private void cluster() throws Exception {
         Path data = Files.createTempDirectory("tidemark-node");
         try (RedisProcess redis = RedisProcess.start(
-                        Files.createDirectories(work.resolve("cluster/redis")), RedisProcess.freePort());
+                        Files.createDirectories(work.resolve("cluster/redis")), TestJvms.freePort());
                 ServerProcess node = ServerProcess.start(
-                        data, Release.ofNode(work.resolve("cluster/tier"), redis.port(), RedisProcess.freePort()))) {
+                        data, Release.ofNode(work.resolve("cluster/tier"), redis.port(), TestJvms.freePort()))) {
             fill(node.api());
             foldAll(node.api());
             recorded.put("cluster", leaveUnfolded(node.api()));

@@ -8,6 +8,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.Command;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.server.TestJvms;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest;
@@ -58,8 +59,7 @@ class SamplesIT {
         try (RedisProcess source = RedisProcess.start()) {
             source.ask("XADD", "orders", "5-1", "n", "5");
             source.ask("XADD", "orders", "6-1", "n", "6");
-            String[] flags = {
-                "--source", "redis://127.0.0.1:" + source.port(), "--resp-port", "" + RedisProcess.freePort()
+            String[] flags = {"--source", "redis://127.0.0.1:" + source.port(), "--resp-port", "" + TestJvms.freePort()
             };
             try (ServerProcess server = start("data", Release.withTier(work.resolve("tier")), flags)) {
                 assertGoesOn(recorded.getJsonObject("killed"), server.api());
@@ -77,9 +77,9 @@ class SamplesIT {
 
     @Test
     void aClusterGoesOnFromItsRedisAndItsTier() throws Exception {
-        try (RedisProcess redis = RedisProcess.start(work.resolve("cluster/redis"), RedisProcess.freePort());
+        try (RedisProcess redis = RedisProcess.start(work.resolve("cluster/redis"), TestJvms.freePort());
                 ServerProcess node = start(
-                        "node", Release.ofNode(work.resolve("cluster/tier"), redis.port(), RedisProcess.freePort()))) {
+                        "node", Release.ofNode(work.resolve("cluster/tier"), redis.port(), TestJvms.freePort()))) {
             assertGoesOn(recorded.getJsonObject("cluster"), node.api());
             node.assertCleanLog();
         }

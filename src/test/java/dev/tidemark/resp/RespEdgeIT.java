@@ -13,13 +13,13 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.http.FakeStream;
 import dev.tidemark.keeper.FixedStream;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.server.TestJvms;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -92,7 +92,7 @@ class RespEdgeIT {
     private RespSocket connect(int entriesMax, boolean passesGaps) throws Exception {
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clock);
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         fake(Reads.class),

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Redis clients read a stream that other programs write, also the part that Redis no longer has. */
 @Timeout(240)
 class AdoptedRespIT {
-    private static final int PORT = RespClients.freePort();
+    private static final int PORT = TestJvms.freePort();
 
     @TempDir
     static Path dir;

@@ -3,8 +3,6 @@ package dev.tidemark.server;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.ShardMap;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,17 +64,7 @@ final class LocalCluster implements AutoCloseable {
                 "2s",
                 "TIDEMARK_FOLD_MAX_LAG",
                 "1s");
-        return new NodeProcess(dir.resolve("node-" + nodesMade++), network.add(), freePort(), environment);
-    }
-
-    /** A free port below those that the system gives to connections. */
-    private static int freePort() {
-        int port = 20_000 + (int) (System.nanoTime() / 1_000 % 10_000);
-        try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return free.getLocalPort();
-        } catch (IOException taken) {
-            return freePort();
-        }
+        return new NodeProcess(dir.resolve("node-" + nodesMade++), network.add(), TestJvms.freePort(), environment);
     }
 
     /** Waits until each node has its share of the shards. */

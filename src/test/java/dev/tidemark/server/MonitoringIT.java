@@ -8,8 +8,6 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +42,7 @@ class MonitoringIT {
     void prometheusTakesEveryMetricAndEveryExpressionHasData() throws Exception {
         String prometheus = Program.PROMETHEUS.path();
         use(SERVER.api());
-        int port = freePort();
+        int port = TestJvms.freePort();
         Path settings = dir.resolve("prometheus.yml");
         Files.writeString(
                 settings, """
@@ -68,12 +66,6 @@ class MonitoringIT {
         } finally {
             process.destroy();
             assertTrue(process.waitFor(10, java.util.concurrent.TimeUnit.SECONDS));
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

@@ -3,7 +3,6 @@ package dev.tidemark.server;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -43,7 +42,7 @@ final class Nginx implements AutoCloseable {
     Nginx(Path dir, String http) throws IOException {
         String nginx = Program.NGINX.path();
         Path home = Files.createTempDirectory(Files.createDirectories(dir), "nginx");
-        port = freePort();
+        port = TestJvms.freePort();
         Files.writeString(home.resolve("nginx.conf"), """
                 daemon off;
                 master_process off;
@@ -71,12 +70,6 @@ final class Nginx implements AutoCloseable {
                 .redirectOutput(home.resolve("log").toFile())
                 .start();
         awaitListening(home);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private void awaitListening(Path home) throws IOException {

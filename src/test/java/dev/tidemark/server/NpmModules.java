@@ -19,7 +19,7 @@ final class NpmModules {
     /** Installs the modules of a folder into {@code target}, in the versions of its lock file, beside copies of its scripts. */
     static Path install(String name) throws IOException, InterruptedException {
         String npm = Program.NPM.path();
-        Path folder = Files.createDirectories(Path.of("target", "npm", name));
+        Path folder = Files.createDirectories(Path.of("target", "npm", name + System.getProperty("tidemark.jvm", "")));
         try (Stream<Path> files = Files.list(Path.of("src", "test", "npm", name))) {
             for (Path file : files.toList()) {
                 Files.write(folder.resolve(file.getFileName()), Files.readAllBytes(file));

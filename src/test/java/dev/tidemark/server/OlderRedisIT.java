@@ -43,7 +43,7 @@ class OlderRedisIT {
     @BeforeEach
     void startRedis() throws IOException {
         files = Files.createDirectory(dir.resolve("redis"));
-        port = RedisProcess.freePort();
+        port = TestJvms.freePort();
         redis = RedisProcess.start(files, port, EVERY_SECOND);
     }
 

@@ -80,7 +80,7 @@ class ProxiesIT {
         settings.put("TIDEMARK_CLUSTER_NODE", name);
         settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
         settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
-        String listen = "127.0.0.1:" + RedisProcess.freePort();
+        String listen = "127.0.0.1:" + TestJvms.freePort();
         settings.put("TIDEMARK_CLUSTER_LISTEN", listen);
         settings.put("TIDEMARK_CLUSTER_URL", "http://" + listen);
         return Server.start(ConfigurationLoader.load(null, settings, Map.of(), Configuration.Start.NORMAL));
@@ -115,7 +115,7 @@ class ProxiesIT {
                 .replace("127.0.0.1:8440", address(0))
                 .replace("10.0.0.11:8440", address(0))
                 .replace("10.0.0.12:8440", address(1))
-                .replace("10.0.0.13:8440", "127.0.0.1:" + RedisProcess.freePort());
+                .replace("10.0.0.13:8440", "127.0.0.1:" + TestJvms.freePort());
         assertFalse(block.contains(":8440"), block);
         return block;
     }

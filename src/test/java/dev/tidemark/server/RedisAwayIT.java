@@ -66,7 +66,7 @@ class RedisAwayIT {
     @Test
     @Tag("R13")
     void afterRedisWasStoppedAppendsSucceedAndASubscriberHasEverythingWithinSeconds() throws Exception {
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         Path files = java.nio.file.Files.createDirectory(dir.resolve("redis"));
         RedisProcess[] redis = {RedisProcess.start(files, port)};
         toClose.add(() -> redis[0].close());

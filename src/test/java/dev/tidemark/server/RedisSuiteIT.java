@@ -71,7 +71,7 @@ class RedisSuiteIT {
         StillInRedis view = new StillInRedis(redis, parts.reads);
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(256 << 20, () -> Long.MAX_VALUE, clock);
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         view.reads(),

@@ -1,7 +1,5 @@
 package dev.tidemark.server;
 
-import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,17 +29,6 @@ final class RespClients implements AutoCloseable {
         } catch (Exception | Error e) {
             close();
             throw e;
-        }
-    }
-
-    /** A port that outgoing connections don't take, because the server is restarted on it. */
-    static int freePort() {
-        for (int port = 20_000 + (int) (ProcessHandle.current().pid() % 10_000); ; port++) {
-            try (ServerSocket socket = new ServerSocket(port)) {
-                return socket.getLocalPort();
-            } catch (IOException taken) {
-                continue;
-            }
         }
     }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Redis clients read archive and live log of a stream as one Redis stream, and get what a Redis would answer. */
 @Timeout(240)
 class RespIT {
-    private static final int PORT = RespClients.freePort();
+    private static final int PORT = TestJvms.freePort();
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_RESP_PORT", Integer.toString(PORT)));

@@ -24,7 +24,7 @@ final class SharedClasses {
     private static List<String> flags() {
         Path jar = Path.of(ServerProcess.jar());
         Path file = jar.resolveSibling("tidemark.classes");
-        try {
+        try (var unused = TestJvms.lock("classes")) {
             if (!Files.exists(file) || Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(jar)) < 0) {
                 Files.deleteIfExists(file);
                 make(file);

@@ -97,7 +97,7 @@ class TwoNodesIT {
         settings.put("TIDEMARK_CLUSTER_NODE", name);
         settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
         settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
-        String listen = "127.0.0.1:" + RedisProcess.freePort();
+        String listen = "127.0.0.1:" + TestJvms.freePort();
         settings.put("TIDEMARK_CLUSTER_LISTEN", listen);
         settings.put("TIDEMARK_CLUSTER_URL", "https://" + listen);
         settings.put("TIDEMARK_CLUSTER_CA", dir.resolve("cert.pem").toString());
@@ -281,7 +281,7 @@ class TwoNodesIT {
 
     @Test
     void aNodeThatOthersCouldNotTrustDoesNotStart() throws IOException {
-        int port = RedisProcess.freePort();
+        int port = TestJvms.freePort();
         assertRefused(
                 "can't trust",
                 Map.of(

@@ -2,6 +2,7 @@ package dev.tidemark.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -33,7 +34,7 @@ class OtherStoresIT extends TierStoreContract {
     @BeforeAll
     static void start() throws IOException {
         S3Server.logIn();
-        int port = S3Server.freePort();
+        int port = TestJvms.freePort();
         endpoint = "http://127.0.0.1:" + port;
         Path objects = Files.createDirectory(files.resolve("objects"));
         String store = System.getProperty("tidemark.store");
@@ -70,11 +71,11 @@ class OtherStoresIT extends TierStoreContract {
                 "-master.volumeSizeLimitMB=64",
                 "-s3",
                 "-s3.port=" + port,
-                "-s3.port.grpc=" + S3Server.freePort(),
+                "-s3.port.grpc=" + TestJvms.freePort(),
                 "-s3.port.iceberg=0"));
         for (String part : List.of("master", "volume", "filer")) {
-            command.add("-" + part + ".port=" + S3Server.freePort());
-            command.add("-" + part + ".port.grpc=" + S3Server.freePort());
+            command.add("-" + part + ".port=" + TestJvms.freePort());
+            command.add("-" + part + ".port.grpc=" + TestJvms.freePort());
         }
         return command;
     }

@@ -1,10 +1,10 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.server.Program;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,11 +34,13 @@ public final class S3Server implements AutoCloseable {
 
     /** Starts one that keeps its objects until the machine clears its temporary files. */
     public static S3Server start() throws IOException {
-        bringLibraries();
+        try (var unused = TestJvms.lock("s3proxy")) {
+            bringLibraries();
+        }
         logIn();
         Path dir = Files.createTempDirectory("s3");
         Files.createDirectories(dir.resolve("objects").resolve("events"));
-        int port = freePort();
+        int port = TestJvms.freePort();
         Path settings = Files.writeString(dir.resolve("settings"), """
                 s3proxy.authorization=aws-v2-or-v4
                 s3proxy.identity=local
@@ -96,12 +98,6 @@ public final class S3Server implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
-        }
-    }
-
-    static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

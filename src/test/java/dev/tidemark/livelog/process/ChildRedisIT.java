@@ -14,6 +14,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.server.TestJvms;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -168,7 +169,7 @@ final class ChildRedisIT {
     @Test
     void theOneOfAnEarlierVersionMovesFromItsPortToTheSocketWithAllItHolds() throws IOException {
         Path directory = Files.createDirectories(data.resolve("redis"));
-        try (RedisProcess old = RedisProcess.start(directory, RedisProcess.freePort())) {
+        try (RedisProcess old = RedisProcess.start(directory, TestJvms.freePort())) {
             assertEquals(List.of("OK"), old.ask("SET", "kept", "1"));
             Files.writeString(directory.resolve("child"), "port=" + old.port() + "\npid=" + old.pid() + "\n");
             ChildRedis child = start();
