@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 public enum Program {
     CHROMIUM("chromium", "chromium", "chromium-browser", "google-chrome"),
     CURL("curl", "curl"),
+    LOGROTATE("logrotate", "logrotate"),
     MAVEN("maven", "mvn"),
     NGINX("nginx-light", "nginx"),
     NODE("nodejs", "node", "nodejs"),

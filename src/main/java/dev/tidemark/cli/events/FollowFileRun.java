@@ -3,17 +3,18 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.event.text.OtherFormat;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Appends the lines of a growing file, each once, until the process is stopped. Each request is noted in a {@link FollowState} before it is
- * sent; the next run begins with the last one, in case that wasn't stored. One thread.
- */
+/** Runs a {@link Follower} until the process is stopped: {@code append --follow-file}. One thread. */
 final class FollowFileRun {
     private static final int LINES_MAX = 1_000;
     /** Leaves room in a request for lines that become text. */
@@ -72,8 +73,8 @@ final class FollowFileRun {
 
     /** Refuses to write the state into the log, or where the state would be read as a part of the log. */
     private void checkStatePath() {
-        try (GrowingFile file = new GrowingFile(path, GrowingFile.Place.START)) {
-            if (file.wouldRead(statePath)) {
+        try (LogFolder folder = new LogFolder(path)) {
+            if (folder.wouldRead(statePath)) {
                 throw CommandFailure.usage("--state: " + statePath + " is the log, or has the name of a rotated one;"
                         + " a name that ends in .tidemark is always good");
             }
@@ -83,45 +84,72 @@ final class FollowFileRun {
     }
 
     private void follow(FollowState state, FollowState.@Nullable Sending last) throws IOException {
-        try (GrowingFile file = new GrowingFile(path, last == null ? GrowingFile.Place.START : last.from())) {
-            List<byte[]> open = last == null ? null : file.read(last.end());
-            // If the lines are gone, nobody can send them again, and their number can't be used for others.
-            FollowState.Sending known = open == null ? null : last;
-            String producer = known == null ? "tidemark-follow-" + UUID.randomUUID() : known.producer();
-            long seq = known == null ? 0 : known.seq();
-            AppendRun run =
-                    new AppendRun(server, client -> client.producer(stream, producer, 0, seq), rules, retry, terminal);
-            new StopSignal(run, null, terminal).during(() -> {
-                send(open == null ? List.of() : open, run);
+        try (LogFolder folder = new LogFolder(path)) {
+            Follower follower = new Follower(stream, state, last, folder, terminal::note);
+            List<byte[]> inDoubt = follower.inDoubt();
+            if (last != null && !inDoubt.isEmpty()) {
+                Requests again = new Requests(last.producer(), last.seq());
+                again.run.repeating(true);
+                new StopSignal(again.run, null, terminal).during(() -> again.send(inDoubt));
+            }
+            Requests requests = new Requests("tidemark-follow-" + UUID.randomUUID(), 0);
+            new StopSignal(requests.run, null, terminal).during(() -> {
                 while (true) {
-                    next(file, producer, state, run);
+                    if (follower.isAtBeginning()) {
+                        checkFormat();
+                    }
+                    if (!follower.step(requests, LINES_MAX, BYTES_MAX, System.nanoTime())) {
+                        pause();
+                    }
                 }
             });
         }
     }
 
-    private void next(GrowingFile file, String producer, FollowState state, AppendRun run) throws IOException {
-        long end = file.look(LINES_MAX, BYTES_MAX, System.nanoTime());
-        if (file.hasLostPlace()) {
-            terminal.note(
-                    "the place in " + path + " is gone, because the file was truncated, or compressed before it was"
-                            + " read; going on with the oldest file after it");
+    /** Refuses a file that has no lines of text. */
+    private void checkFormat() throws IOException {
+        if (Files.exists(path) && !Files.isRegularFile(path)) {
+            throw CommandFailure.usage(path + " is no regular file; read a pipe without --follow-file");
         }
-        if (end == file.place().offset()) {
-            pause();
-            return;
+        try (InputStream file = Files.newInputStream(path)) {
+            byte[] head = file.readNBytes(LogFile.MARK_BYTES);
+            String other = OtherFormat.binary(head, head.length);
+            if (other != null) {
+                throw CommandFailure.refused("can't follow " + path + ": " + other);
+            }
+        } catch (NoSuchFileException | AccessDeniedException e) {
+            // The follower waits for the file.
         }
-        state.write(new FollowState.Sending(stream, producer, run.seq(), file.place(), end));
-        List<byte[]> lines = file.read(end);
-        send(lines == null ? List.of() : lines, run);
     }
 
-    private void send(List<byte[]> lines, AppendRun run) {
-        for (byte[] bytes : lines) {
-            line++;
-            run.take(line, bytes);
+    /** The requests of one producer. Lines are numbered through all producers of the process. */
+    private final class Requests implements Follower.Requests {
+        private final String producer;
+        private final AppendRun run;
+
+        Requests(String producer, long seq) {
+            this.producer = producer;
+            run = new AppendRun(server, client -> client.producer(stream, producer, 0, seq), rules, retry, terminal);
         }
-        run.sendLines();
+
+        @Override
+        public String producer() {
+            return producer;
+        }
+
+        @Override
+        public long seq() {
+            return run.seq();
+        }
+
+        @Override
+        public void send(List<byte[]> lines) {
+            for (byte[] bytes : lines) {
+                line++;
+                run.take(line, bytes);
+            }
+            run.sendLines();
+        }
     }
 
     private static void pause() {

@@ -3,6 +3,7 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
+import dev.tidemark.event.text.TextEncoding;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +11,8 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,24 +21,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is locked while it is open. One thread.
  */
-final class FollowState implements Closeable {
-    private static final int BYTES_MAX = 64 << 10;
+class FollowState implements Closeable {
+    private static final int BYTES_MAX = 1 << 20;
 
     /**
-     * A request that may have been sent.
+     * A request that may have been sent. One without lines says that all before it are stored.
      *
      * @param stream name of the stream
      * @param producer id of the producer
      * @param seq number of the request
      * @param from place of its first line
      * @param end offset behind its last line
+     * @param progress the progress behind its last line; at {@code from} if the file doesn't have it
      */
-    record Sending(String stream, String producer, long seq, GrowingFile.Place from, long end) {
+    record Sending(String stream, String producer, long seq, Place from, long end, Progress progress) {
         private String json() {
-            return "{\"stream\":" + JsonText.quote(stream) + ",\"inode\":" + from.inode() + ",\"offset\":"
-                    + from.offset()
-                    + ",\"end\":" + end + ",\"mark\":" + from.mark() + ",\"modified_us\":" + from.modifiedUs()
-                    + ",\"producer\":" + JsonText.quote(producer) + ",\"seq\":" + seq + "}\n";
+            return "{\"stream\":" + JsonText.quote(stream) + "," + members(from) + ",\"end\":" + end + ",\"producer\":"
+                    + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
+                    + ",\"current\":{" + members(progress.current()) + "},\"earlier\":"
+                    + array(progress.earlier().stream().map(FollowState::members)) + ",\"strangers\":"
+                    + array(progress.strangers().stream().map(file -> "\"name\":" + file.name() + "," + members(file.end())))
+                    + "}\n";
         }
 
         private static Sending of(JsonFields fields) {
@@ -44,18 +50,59 @@ final class FollowState implements Closeable {
             if (stream == null || producer == null) {
                 throw new JsonFields.Malformed("it has no stream or no producer");
             }
-            GrowingFile.Place from = new GrowingFile.Place(
-                    fields.number("inode", 0),
-                    fields.number("offset", 0),
-                    fields.number("mark", 0),
-                    fields.number("modified_us", 0));
+            Place from = place(fields);
             long seq = fields.number("seq", -1);
             long end = fields.number("end", -1);
-            if (producer.isEmpty() || seq < 0 || from.offset() < 0 || end < from.offset()) {
+            if (producer.isEmpty() || seq < 0 || end < from.offset()) {
                 throw new JsonFields.Malformed("its numbers can't be");
             }
-            return new Sending(stream, producer, seq, from, end);
+            byte[] current = fields.raw("current");
+            Progress progress = current == null
+                    ? Progress.of(from)
+                    : new Progress(
+                            place(JsonFields.of(current)),
+                            objects(fields, "earlier").map(FollowState::place).toList(),
+                            objects(fields, "strangers")
+                                    .map(file -> new Progress.Stranger((int) file.number("name", 0), place(file)))
+                                    .toList(),
+                            fields.number("since_us", 0));
+            return new Sending(stream, producer, seq, from, end, progress);
         }
+    }
+
+    private static String members(Place place) {
+        return "\"inode\":" + place.inode() + ",\"offset\":" + place.offset() + ",\"mark\":" + place.mark()
+                + ",\"modified_us\":" + place.modifiedUs() + (place.start() == 0 ? "" : ",\"start\":" + place.start())
+                + ",\"head\":\"" + place.head() + "\""
+                + (place.encoding() == TextEncoding.UTF_8 ? "" : ",\"encoding\":\"" + place.encoding() + "\"");
+    }
+
+    private static Place place(JsonFields fields) {
+        String name = fields.text("encoding", TextEncoding.UTF_8.name());
+        Place place = new Place(
+                fields.number("inode", 0),
+                fields.number("offset", 0),
+                fields.number("mark", 0),
+                fields.number("modified_us", 0),
+                fields.number("start", 0),
+                fields.text("head", ""),
+                Stream.of(TextEncoding.values())
+                        .filter(encoding -> encoding.name().equals(name))
+                        .findFirst()
+                        .orElseThrow(() -> new JsonFields.Malformed("its encoding is unknown")));
+        if (place.offset() < 0 || place.start() < 0 || !place.head().matches("([0-9a-f]{4}){0,17}")) {
+            throw new JsonFields.Malformed("its numbers can't be");
+        }
+        return place;
+    }
+
+    private static String array(Stream<String> members) {
+        return members.map(object -> "{" + object + "}").collect(Collectors.joining(",", "[", "]"));
+    }
+
+    private static Stream<JsonFields> objects(JsonFields fields, String key) {
+        byte[] array = fields.raw(key);
+        return array == null ? Stream.empty() : JsonFields.elements(array).stream().map(JsonFields::of);
     }
 
     private final Path path;
@@ -103,7 +150,13 @@ final class FollowState implements Closeable {
     void write(Sending sending) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(sending.json().getBytes(StandardCharsets.UTF_8));
         int written = file.write(bytes, 0);
-        assert written == bytes.limit();
+        if (written < bytes.limit()) {
+            throw new IOException("the disk of " + path + " is full");
+        }
+        force();
+    }
+
+    void force() throws IOException {
         file.force(false);
     }
 

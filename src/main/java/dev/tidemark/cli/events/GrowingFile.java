@@ -1,304 +1,328 @@
 package dev.tidemark.cli.events;
 
-import java.io.Closeable;
+import dev.tidemark.cli.events.LogFolder.Listing;
+import dev.tidemark.cli.events.LogLines.Limit;
+import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import java.util.zip.CRC32;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log file that another program writes and rotates, read from a place on. After a rotation, the rest of the old file is read first, and
- * then the files that came after it. Rotation may rename the file, or copy and truncate it, but not compress what wasn't read yet.
+ * A log file that another program writes and rotates, read line by line, each once. After a rotation, the rest of the old file is read
+ * first, and then the files that came after it. Rotation may rename, copy and truncate, and compress.
  *
- * <p>A place is known by the bytes before it. The number of the file (inode) alone would mislead, because a copy has another one, and new
- * files get those of deleted ones.
+ * <p>Each step lists the files anew, and {@link Whereabouts} tells which is which. So a follower that runs and one that starts again go the
+ * same way. Files change while they are read; a step counts only if a second listing after it gives the same answer.
  *
  * <p>One thread.
  */
-final class GrowingFile implements Closeable {
-    /**
-     * A position between two lines.
-     *
-     * @param inode number of the file
-     * @param offset position in the file
-     * @param mark checksum of the last bytes before the position
-     * @param modifiedUs last change of the file, Unix microseconds, when it was last looked at; rotated files with a later one come after it
-     */
-    record Place(long inode, long offset, long mark, long modifiedUs) {
-        /** The beginning of the newest file. */
-        static final Place START = new Place(0, 0, 0, Long.MAX_VALUE);
+final class GrowingFile {
+    /** Time for a writer to end its last line in a rotated file, and for a file that is missing to turn up. */
+    private static final long GRACE_NS = 1_000_000_000L;
+
+    private static final int EARLIER_MAX = 6;
+    private static final int CURRENT = -1;
+    private static final byte[] NOTHING = {};
+
+    private final LogFolder folder;
+    private final FollowNotes notes;
+    private Progress progress;
+    /** The file in which the current place was last read. Its writer may go on after it was deleted or moved away. */
+    private @Nullable LogFile open;
+
+    private long waitingSinceNs = Long.MAX_VALUE;
+
+    /** The next lines lie behind this place, which is the {@link #CURRENT} one or has this index among the earlier ones. */
+    private record Source(int index, Place place, LogFile file) {}
+
+    /** @param progress null to begin at the beginning of the newest file */
+    GrowingFile(LogFolder folder, @Nullable Progress progress, FollowNotes notes) throws IOException {
+        this.folder = folder;
+        this.notes = notes;
+        this.progress = progress == null ? steadily(this::beginning) : progress;
     }
 
-    /** A file under the name that it has now. */
-    private record Found(Path path, long inode, long modifiedUs, long size) {}
-
-    private static final int MARK_BYTES = 256;
-    /** A line that is longer is cut. No server takes it anyway. */
-    private static final int LINE_BYTES_MAX = 64 << 20;
-    /** A rotated file is left when it was at its end for so long, and the next one has content: then its writer has moved on. */
-    private static final long LEFT_AFTER_NS = 1_000_000_000L;
-
-    private final Path path;
-    private final Pattern rotated;
-    private Place place;
-    private @Nullable FileChannel open;
-    private long atEndSinceNs = Long.MAX_VALUE;
-    private boolean lostPlace;
-
-    /** @param path the newest file; may be missing */
-    GrowingFile(Path path, Place place) {
-        this.path = path.toAbsolutePath();
-        this.place = place;
-        String name = this.path.getFileName().toString();
-        int dot = name.lastIndexOf('.') > 0 ? name.lastIndexOf('.') : name.length();
-        // app.log.1, app.log-20261224, app.2026-12-24.log
-        rotated = Pattern.compile(Pattern.quote(name) + "[-._].+|" + Pattern.quote(name.substring(0, dot))
-                + "[-._]\\d.*" + Pattern.quote(name.substring(dot)));
+    /** The knowledge that a later process needs to go on behind all lines that were read. */
+    Progress progress() {
+        return progress;
     }
 
-    /** True if {@code other} is the newest file, or would be taken for a rotated one. */
-    boolean wouldRead(Path other) throws IOException {
-        Path file = other.toAbsolutePath().normalize();
-        Path log = path.normalize();
-        return file.equals(log)
-                || (isRotated(file) && log.resolveSibling(file.getFileName()).equals(file))
-                || (Files.exists(log) && Files.exists(file) && Files.isSameFile(log, file));
-    }
-
-    private boolean isRotated(Path file) {
-        String name = file.getFileName().toString();
-        return rotated.matcher(name).matches() && !name.matches(".*\\.(gz|bz2|xz|zst|lz4|zip|tidemark)");
-    }
-
-    /** The position behind all lines that were read. */
-    Place place() {
-        return place;
-    }
-
-    /** True if the file of the last place was gone, so that lines may be missing. Asking resets this. */
-    boolean hasLostPlace() {
-        boolean lost = lostPlace;
-        lostPlace = false;
-        return lost;
-    }
-
-    /**
-     * The offset up to which whole lines can be read now; the place's own offset if there is nothing new. Goes on to the next file if this
-     * one is done.
-     */
-    long look(int linesMax, int bytesMax, long nowNs) throws IOException {
-        if (open == null || !holds(open, place)) {
-            find();
-        }
-        if (open == null) {
-            return place.offset();
-        }
-        long end = endOfLines(open, linesMax, bytesMax);
-        if (end > place.offset()) {
-            atEndSinceNs = Long.MAX_VALUE;
-            return end;
-        }
-        atEndSinceNs = Math.min(atEndSinceNs, nowNs);
-        Found next = next();
-        if (next == null || nowNs - atEndSinceNs < LEFT_AFTER_NS || next.size() == 0) {
-            return place.offset();
-        }
-        if (open.size() > place.offset()) {
-            return open.size(); // a last line without its end
-        }
-        begin(next);
-        return open == null ? place.offset() : endOfLines(open, linesMax, bytesMax);
-    }
-
-    /** Reads the lines up to an offset that {@link #look} gave, now or in an earlier process; null if they aren't there any more. */
+    /** Reads the next whole lines, at most so many and about so many bytes; null if there are none at the moment. */
     @Nullable
-    List<byte[]> read(long end) throws IOException {
-        if (open == null) {
-            find();
-        }
-        if (open == null || lostPlace || open.size() < end) {
+    LogLines next(int linesMax, int bytesMax, long nowNs) throws IOException {
+        try {
+            while (true) {
+                Whereabouts seen = look();
+                Source source = source(seen);
+                if (source != null) {
+                    return read(seen, source, Limit.of(linesMax, bytesMax));
+                }
+                List<LogFile> later = seen.later();
+                notes.copy(seen.copy(), nowNs);
+                if (later.isEmpty()) {
+                    waitingSinceNs = Long.MAX_VALUE;
+                    learn(seen);
+                    return null;
+                }
+                LogFile file = fileOfCurrent(seen);
+                boolean unended = file != null && hasUnendedLine(file, later.get(0));
+                if ((unended || file == null || !seen.listing().has(file)) && !isGraceOver(nowNs)) {
+                    return null;
+                }
+                if (unended && file != null) {
+                    notes.unended(file);
+                    return read(seen, new Source(CURRENT, progress.current(), file), Limit.upTo(file.size(), true));
+                }
+                if (!leave(seen, later)) {
+                    return null;
+                }
+            }
+        } catch (NoSuchFileException e) {
+            return null; // rotated just now
+        } catch (AccessDeniedException e) {
+            notes.denied(e, nowNs); // Rotation creates a file first, and then gives the rights.
             return null;
         }
-        byte[] bytes = bytes(open, place.offset(), (int) (end - place.offset()));
-        List<byte[]> lines = new ArrayList<>();
-        int from = 0;
-        for (int at = 0; at <= bytes.length; at++) {
-            boolean isEnd = at == bytes.length ? from < at : bytes[at] == '\n';
-            if (isEnd) {
-                int to = at > from && bytes[at - 1] == '\r' ? at - 1 : at;
-                lines.add(Arrays.copyOfRange(bytes, from, to));
-                from = at + 1;
+    }
+
+    /**
+     * Reads the lines of an earlier process's last request again, as far as a file still has them, and goes behind them.
+     *
+     * @param from the place of the first line
+     * @param end the offset behind the last one
+     */
+    List<byte[]> again(Place from, long end) throws IOException {
+        return from.offset() == end ? List.of() : steadily(() -> readAgain(from, end));
+    }
+
+    private List<byte[]> readAgain(Place from, long end) throws IOException {
+        Whereabouts seen = look();
+        LogFile file = seen.current();
+        for (int i = 0; i < progress.earlier().size(); i++) {
+            if (progress.earlier().get(i).offset() == end && progress.current().offset() != end) {
+                file = seen.earlier(i);
             }
         }
-        place = new Place(place.inode(), end, mark(open, end), place.modifiedUs());
+        // A state file that has only the place before the request may stand in the middle of a code unit.
+        boolean isBefore = progress.current().equals(from);
+        Place first = file != null && isBefore && from.offset() > 0 ? measured(file, from) : from;
+        List<byte[]> lines = List.of();
+        Place behind = from;
+        if (file != null) {
+            boolean isWhole = file.size() >= end;
+            long unit = isBefore ? encodingOf(file).unitBytes() : 1;
+            Limit limit = Limit.upTo((end + unit - 1) / unit * unit, isWhole);
+            LogLines read = LogLines.read(file, first, limit, begunLine(seen, file, first));
+            lines = read.lines();
+            behind = isWhole ? read.to() : Place.at(file, read.to().start(), end, read.to().encoding());
+        }
+        if (!Objects.equals(look().current(), seen.current())) {
+            throw new NoSuchFileException(folder.path().toString());
+        }
+        notes.again(file, end);
+        progress = isBefore ? progress.at(behind) : progress;
         return lines;
     }
 
-    /** The offset behind the next whole lines, at most so many and about so many bytes. */
-    private long endOfLines(FileChannel file, int linesMax, int bytesMax) throws IOException {
-        long left = Math.max(0, file.size() - place.offset());
-        long length = bytesMax;
-        while (true) {
-            byte[] block = bytes(file, place.offset(), (int) Math.min(left, length));
-            int lines = 0;
-            int end = 0;
-            for (int at = 0; at < block.length && lines < linesMax; at++) {
-                if (block[at] == '\n') {
-                    lines++;
-                    end = at + 1;
-                }
-            }
-            if (end > 0) {
-                return place.offset() + end;
-            }
-            if (block.length >= LINE_BYTES_MAX) {
-                return place.offset() + block.length;
-            }
-            if (block.length >= left) {
-                return place.offset(); // no whole line yet
-            }
-            length *= 2;
-        }
+    private static Place measured(LogFile file, Place place) throws IOException {
+        TextEncoding encoding = encodingOf(file);
+        long unit = encoding.unitBytes();
+        return Place.at(file, file.behindNuls(0), (place.offset() + unit - 1) / unit * unit, encoding);
     }
 
-    // ---- which file
-
-    /** Opens the file that holds the place, whatever its name is now. If it is gone, the first one after it. */
-    private void find() throws IOException {
-        close();
-        boolean isFirst = place.equals(Place.START);
-        List<Found> files = files();
-        files.sort(Comparator.comparing((Found file) -> file.inode() != place.inode()));
-        for (Found file : isFirst ? List.<Found>of() : files) {
-            // At its beginning, a file is known by its number alone.
-            open(file);
-            if (open != null && holds(open, place) && (place.offset() > 0 || file.inode() == place.inode())) {
-                place = new Place(file.inode(), place.offset(), place.mark(), file.modifiedUs());
-                return;
-            }
-            close();
-        }
-        Found next = next();
-        if (next != null) {
-            lostPlace = !isFirst;
-            begin(next);
-        }
+    private static TextEncoding encodingOf(LogFile file) throws IOException {
+        byte[] head = file.bytes(0, TextEncoding.MARK_BYTES_MAX);
+        return TextEncoding.of(head, head.length);
     }
 
-    /** The file after the one of the place; null if that is the newest. */
-    private @Nullable Found next() throws IOException {
-        Found newest = found(path);
-        if (newest != null && newest.inode() == place.inode() && open != null) {
-            place = new Place(place.inode(), place.offset(), place.mark(), newest.modifiedUs());
+    // ---- lines
+
+    private Whereabouts look() throws IOException {
+        return new Whereabouts(progress, folder.list(open));
+    }
+
+    /** The oldest place behind which there is a whole line. */
+    private @Nullable Source source(Whereabouts seen) throws IOException {
+        for (int i = 0; i < progress.earlier().size(); i++) {
+            LogFile file = seen.earlier(i);
+            if (file != null && hasLine(file, progress.earlier().get(i))) {
+                return new Source(i, progress.earlier().get(i), file);
+            }
+        }
+        LogFile file = fileOfCurrent(seen);
+        return file != null && hasLine(file, progress.current()) ? new Source(CURRENT, progress.current(), file) : null;
+    }
+
+    private static boolean hasLine(LogFile file, Place place) throws IOException {
+        return file.size() > place.offset()
+                && !LogLines.read(file, place, Limit.of(1, 1), NOTHING).isEmpty();
+    }
+
+    /** The open file if it has left the folder, unless the newest file has taken its place. Otherwise the one that was found. */
+    private @Nullable LogFile fileOfCurrent(Whereabouts seen) throws IOException {
+        LogFile found = seen.current();
+        Place place = progress.current();
+        if (open == null || seen.listing().has(open) || !place.isIn(open)) {
+            return found;
+        }
+        boolean isReplaced = found != null && found.equals(seen.listing().live()) && !hasLine(open, place);
+        return isReplaced ? found : open;
+    }
+
+    private @Nullable LogLines read(Whereabouts seen, Source source, Limit limit) throws IOException {
+        LogFile file = source.file();
+        LogLines read = LogLines.read(file, source.place(), limit, begunLine(seen, file, source.place()));
+        Whereabouts after = look();
+        Source still = source(after);
+        boolean agrees = source.equals(still) || (still == null && limit.unended() && file.equals(fileOfCurrent(after)));
+        if (read.isEmpty() || !agrees || !read.to().isIn(file) || !startsAsRead(file, read)) {
             return null;
         }
-        List<Found> files = files();
-        for (Found file : files) {
-            if (file.inode() == place.inode() && open != null) {
-                place = new Place(place.inode(), place.offset(), place.mark(), file.modifiedUs());
-            }
+        learn(after);
+        notes.reading(file, after.listing(), source.place());
+        if (source.index() == CURRENT) {
+            progress = progress.at(read.to().in(file));
+            waitingSinceNs = limit.unended() ? waitingSinceNs : Long.MAX_VALUE;
+        } else {
+            List<Place> earlier = new ArrayList<>(progress.earlier());
+            earlier.replaceAll(left -> left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
+            progress = new Progress(progress.current(), earlier, progress.strangers(), progress.sinceUs());
         }
-        return files.stream()
-                .filter(file -> !file.path().equals(path) && file.modifiedUs() > place.modifiedUs())
-                .min(Comparator.comparingLong(Found::modifiedUs))
-                .orElse(newest);
+        return read;
     }
 
-    /** The newest file and the rotated ones, newest first. */
-    private List<Found> files() throws IOException {
-        List<Found> files = new ArrayList<>();
-        try (Stream<Path> all = Files.list(path.resolveSibling("."))) {
-            for (Path file : (Iterable<Path>) all::iterator) {
-                Found found = isRotated(file) && Files.isRegularFile(file) ? found(file) : null;
-                if (found != null) {
-                    files.add(found);
+    /** False if the file was truncated during its first read, which no place can tell. */
+    private static boolean startsAsRead(LogFile file, LogLines read) throws IOException {
+        return read.from().offset() > 0 || file.behindNuls(0) == read.to().start();
+    }
+
+    /** The first half of a line that a copy has cut in two, if the offset of the second half proves that nothing lay between. */
+    private byte[] begunLine(Whereabouts seen, LogFile file, Place place) throws IOException {
+        int last = progress.earlier().size() - 1;
+        LogFile copy = place.offset() == 0 ? seen.earlier(last) : null;
+        if (copy == null || !goesOnIn(copy, file)) {
+            return NOTHING;
+        }
+        long from = copy.behindNuls(progress.earlier().get(last).offset());
+        return copy.bytes(from, (int) Math.min(Integer.MAX_VALUE, Math.max(0, copy.size() - from)));
+    }
+
+    private static boolean goesOnIn(LogFile copy, LogFile next) throws IOException {
+        return next.behindNuls(0) == copy.size();
+    }
+
+    private boolean hasUnendedLine(LogFile file, LogFile next) throws IOException {
+        return file.behindNuls(progress.current().offset()) < file.size() && !file.isDamaged() && !goesOnIn(file, next);
+    }
+
+    // ---- files
+
+    private Progress beginning() throws IOException {
+        Listing listing = folder.list(null);
+        LogFile live = listing.live();
+        long newestUs = listing.rotated().stream()
+                .filter(listing::isUsual)
+                .mapToLong(LogFile::modifiedUs)
+                .max()
+                .orElse(live == null ? 0 : Long.MAX_VALUE);
+        long sinceUs = live == null ? newestUs : Math.min(newestUs, live.modifiedUs());
+        Place place = Place.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
+        Progress first = new Progress(place, List.of(), List.of(), sinceUs);
+        if (live != null) {
+            live.channel(); // A log that can't be read at the start is an error.
+        }
+        return new Progress(place, List.of(), new Whereabouts(first, listing).strangers(true), sinceUs);
+    }
+
+    /** Notes where the places were found, and which files lie beside the log. */
+    private void learn(Whereabouts seen) throws IOException {
+        LogFile found = seen.current();
+        LogFile live = seen.listing().live();
+        Place place = progress.current();
+        List<Progress.Stranger> strangers = progress.strangers();
+        if (found != null && found.equals(live)) {
+            strangers = seen.strangers(false);
+        } else if (found != null && live != null && live.inode() == place.inode()) {
+            notes.truncated(found);
+        }
+        open = fileOfCurrent(seen);
+        // The time at which a place was reached tells its copy, so the copy mustn't change that time.
+        boolean moves = found != null && found.size() >= place.offset();
+        progress = new Progress(
+                found != null && moves ? place.in(found) : place, earlier(seen), strangers, progress.sinceUs());
+    }
+
+    /** The earlier places whose files are still there. */
+    private List<Place> earlier(Whereabouts seen) {
+        List<Place> earlier = new ArrayList<>();
+        for (int i = 0; i < progress.earlier().size(); i++) {
+            Place left = progress.earlier().get(i);
+            LogFile file = seen.earlier(i);
+            boolean isAmongLast = i >= progress.earlier().size() - EARLIER_MAX;
+            if (file != null) {
+                earlier.add(left.in(file));
+            } else if (isAmongLast
+                    && seen.listing().rotated().stream().anyMatch(old -> old.modifiedUs() == left.modifiedUs())) {
+                earlier.add(left);
+            }
+        }
+        return earlier;
+    }
+
+    /** Goes to the beginning of the next file. False if the files have changed meanwhile. */
+    private boolean leave(Whereabouts seen, List<LogFile> later) throws IOException {
+        LogFile next = later.get(0);
+        next.channel();
+        Whereabouts after = look();
+        if (source(after) != null
+                || !Objects.equals(after.current(), seen.current())
+                || after.later().indexOf(next) != 0) {
+            return false;
+        }
+        LogFile found = after.current();
+        notes.leaving(after, fileOfCurrent(after), next, progress);
+        learn(after);
+        Place place = progress.current();
+        List<Place> earlier = new ArrayList<>(progress.earlier());
+        long sinceUs = later.stream().mapToLong(LogFile::modifiedUs).min().orElseThrow();
+        if (found != null) {
+            earlier.add(place.in(found));
+            sinceUs = Math.min(sinceUs, found.modifiedUs());
+        }
+        // A copy that is being made may stay older than the newest file.
+        LogFile copy = after.copy();
+        sinceUs = copy == null ? sinceUs : Math.min(sinceUs, copy.modifiedUs());
+        Place beginning = Place.beginning(next.inode(), next.modifiedUs(), place.encoding());
+        progress = new Progress(beginning, earlier, progress.strangers(), sinceUs);
+        open = next;
+        waitingSinceNs = Long.MAX_VALUE;
+        return true;
+    }
+
+    private boolean isGraceOver(long nowNs) {
+        waitingSinceNs = Math.min(waitingSinceNs, nowNs);
+        return nowNs - waitingSinceNs >= GRACE_NS;
+    }
+
+    @FunctionalInterface
+    private interface Step<T> {
+        T run() throws IOException;
+    }
+
+    /** Repeats a step until no rotation disturbs it. */
+    private static <T> T steadily(Step<T> step) throws IOException {
+        for (int tries = 1; ; tries++) {
+            try {
+                return step.run();
+            } catch (NoSuchFileException e) {
+                if (tries == 1_000) {
+                    throw e;
                 }
             }
-        }
-        files.sort(Comparator.comparingLong(Found::modifiedUs).reversed());
-        Found newest = found(path);
-        if (newest != null) {
-            files.add(0, newest);
-        }
-        return files;
-    }
-
-    private static @Nullable Found found(Path file) throws IOException {
-        try {
-            return new Found(
-                    file,
-                    ((Number) Files.getAttribute(file, "unix:ino")).longValue(),
-                    Files.getLastModifiedTime(file).to(TimeUnit.MICROSECONDS),
-                    Files.size(file));
-        } catch (NoSuchFileException e) {
-            return null;
-        }
-    }
-
-    /** Goes to the beginning of a file. */
-    private void begin(Found file) throws IOException {
-        open(file);
-        if (open != null) {
-            place = new Place(file.inode(), 0, 0, file.modifiedUs());
-            atEndSinceNs = Long.MAX_VALUE;
-        }
-    }
-
-    /** Opens a file, unless its name means another one by now. */
-    private void open(Found file) throws IOException {
-        close();
-        try {
-            FileChannel opened = FileChannel.open(file.path());
-            Found now = found(file.path());
-            if (now == null || now.inode() != file.inode()) {
-                opened.close();
-                return;
-            }
-            open = opened;
-        } catch (NoSuchFileException e) {
-            // rotated just now: the next look finds it
-        }
-    }
-
-    // ---- bytes
-
-    private static boolean holds(FileChannel file, Place place) throws IOException {
-        return file.size() >= place.offset() && mark(file, place.offset()) == place.mark();
-    }
-
-    private static long mark(FileChannel file, long offset) throws IOException {
-        CRC32 sum = new CRC32();
-        int length = (int) Math.min(offset, MARK_BYTES);
-        sum.update(bytes(file, offset - length, length));
-        return sum.getValue();
-    }
-
-    /** As many bytes as there are, at most {@code length}. */
-    private static byte[] bytes(FileChannel file, long offset, int length) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(length);
-        while (bytes.hasRemaining() && file.read(bytes, offset + bytes.position()) >= 0) {
-            // reads on
-        }
-        return Arrays.copyOf(bytes.array(), bytes.position());
-    }
-
-    @Override
-    public void close() throws IOException {
-        FileChannel was = open;
-        open = null;
-        if (was != null) {
-            was.close();
         }
     }
 }

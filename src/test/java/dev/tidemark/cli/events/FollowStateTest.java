@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FollowStateTest {
-    private static final FollowState.Sending SENDING =
-            new FollowState.Sending("s", "p", 7, new GrowingFile.Place(1, 20, 3, 4), 30);
+    private static final Place FROM = new Place(1, 20, 3, 4, 2, "00ff", TextEncoding.UTF_16LE);
+    private static final Place TO = new Place(1, 30, 5, 6, 0, "", TextEncoding.UTF_8);
+    private static final FollowState.Sending SENDING = new FollowState.Sending(
+            "s", "p", 7, FROM, 30, new Progress(TO, List.of(FROM, TO), List.of(new Progress.Stranger(-8, TO)), 9));
 
     @TempDir
     Path dir;
@@ -32,6 +35,8 @@ class FollowStateTest {
                     good.replace("\"offset\":20", "\"offset\":-20"),
                     good.replace("\"end\":30", "\"end\":3"),
                     good.replace("\"seq\":7", "\"seq\":-7"),
+                    good.replace("00ff", "0"),
+                    good.replace("UTF_16LE", "EBCDIC"),
                     good.replace("\"p\"", "\"\""))) {
                 Files.writeString(path, bad);
                 String message = assertThrows(CommandFailure.class, state::read).message();

@@ -1,0 +1,136 @@
+package dev.tidemark.cli.events;
+
+import dev.tidemark.cli.events.LogFile.Entry;
+import dev.tidemark.cli.events.LogFolder.Listing;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Tells the user which other files of a log are read, what is lost, and what can't be known. One thread. */
+final class FollowNotes {
+    /** A state that ends sooner is a step of an ordinary rotation. */
+    private static final long LASTS_NS = 5_000_000_000L;
+
+    private static final int TOLD_MAX = 1_000;
+
+    private final Path log;
+    private final Consumer<String> out;
+    private final Set<String> told = new HashSet<>();
+    private final Lasting copy = new Lasting();
+    private final Lasting denied = new Lasting();
+    private @Nullable LogFile named;
+
+    /** Measures how long something has been so. */
+    private static final class Lasting {
+        private long sinceNs = Long.MAX_VALUE;
+
+        boolean lasts(long nowNs) {
+            sinceNs = Math.min(sinceNs, nowNs);
+            return nowNs - sinceNs >= LASTS_NS;
+        }
+
+        void ends() {
+            sinceNs = Long.MAX_VALUE;
+        }
+    }
+
+    FollowNotes(Path log, Consumer<String> out) {
+        this.log = log;
+        this.out = out;
+    }
+
+    void reading(LogFile file, Listing listing, Place from) {
+        denied.ends();
+        if (listing.has(file) && !file.equals(listing.live()) && !file.equals(named)) {
+            named = file;
+            out.accept("reading " + (from.offset() == 0 ? "" : "the rest of ") + file.path() + ", a rotated part of " + log);
+        }
+    }
+
+    /** @param file holds the lines of the last request of the process before, up to {@code end}; null if none does */
+    void again(@Nullable LogFile file, long end) throws IOException {
+        if (file == null || file.size() < end) {
+            out.accept("the last lines that were read before the stop are in no file of " + log
+                    + " any more; they are missing unless the server stored them then");
+        }
+        if (file != null && !file.path().equals(log.toAbsolutePath())) {
+            named = file;
+            out.accept("reading the rest of " + file.path() + ", a rotated part of " + log);
+        }
+    }
+
+    void truncated(LogFile copy) {
+        once(
+                "truncated",
+                log + " was copied to " + copy.name() + " and truncated; lines that are written between such a copy"
+                        + " and the truncation are in no file, and may be missing. Rotation by renaming loses none");
+    }
+
+    void unended(LogFile file) {
+        once(
+                "unended " + file.modifiedUs(),
+                "the last line of " + file.path() + " has no end, and is taken as it is; if a copy has cut that line"
+                        + " in two, the next line is its rest");
+    }
+
+    /** @param file has only bytes with which the newest file begins; null if there is none */
+    void copy(@Nullable LogFile file, long nowNs) {
+        if (file == null) {
+            copy.ends();
+        } else if (copy.lasts(nowNs)) {
+            once(
+                    "copy " + file.modifiedUs(),
+                    log + " begins with all lines of " + file.path() + ", so that file is taken for a copy, and"
+                            + " these lines are stored once");
+        }
+    }
+
+    void denied(AccessDeniedException e, long nowNs) {
+        if (denied.lasts(nowNs)) {
+            once("denied " + e.getFile(), "no right to read " + e.getFile() + "; waiting for it");
+        }
+    }
+
+    /** @param left the file that was read to its end; null if it is gone */
+    void leaving(Whereabouts seen, @Nullable LogFile left, LogFile next, Progress progress) throws IOException {
+        long offset = progress.current().offset();
+        if (left == null && offset > 0) {
+            out.accept("the place in " + log + " is gone: the file was truncated or deleted, and no rotated file"
+                    + " beside it has its lines. Lines that weren't read by then are missing; going on with "
+                    + next.path());
+        } else if (left != null && left.isDamaged()) {
+            out.accept(left.path() + " breaks off after " + left.size() + " bytes of text; the rest is missing");
+        } else if (left != null) {
+            long hole = next.behindNuls(0);
+            long lost = hole - Math.max(offset, left.size());
+            if (lost > 0 && hole < next.size()) {
+                out.accept(lost + " bytes of " + log + " are missing: they were written after the copy " + left.name()
+                        + " was made, and before the truncation");
+            }
+        }
+        for (Entry file : seen.listing().opaque()) {
+            if (file.modifiedUs() >= progress.sinceUs()) {
+                once(
+                        "opaque " + file.modifiedUs(),
+                        file.path() + " can't be read; it needs the right to read, and gzip or no compression. Its"
+                                + " lines are missing unless they were read before the rotation");
+            }
+        }
+        for (LogFile file : seen.doubtful()) {
+            once("doubtful " + file.name(), file.path() + " isn't read: its name isn't like that of a rotated " + log);
+        }
+    }
+
+    private void once(String key, String note) {
+        if (told.size() == TOLD_MAX) {
+            told.clear();
+        }
+        if (told.add(key)) {
+            out.accept(note);
+        }
+    }
+}

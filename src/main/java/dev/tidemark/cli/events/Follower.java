@@ -1,0 +1,84 @@
+package dev.tidemark.cli.events;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes lines from a {@link GrowingFile} to the server, each once. A request is noted in the {@link FollowState} before it is sent, and the
+ * next process begins with that request, in case it wasn't stored. One thread.
+ */
+final class Follower {
+    /** The requests of one producer. */
+    interface Requests {
+        String producer();
+
+        /** Number of the next request. */
+        long seq();
+
+        /** Returns when the lines are stored. */
+        void send(List<byte[]> lines);
+    }
+
+    private final String stream;
+    private final FollowState state;
+    private final GrowingFile file;
+    private final FollowState.@Nullable Sending last;
+    /** The progress that the state file has as stored; null if that file has a request. */
+    private @Nullable Progress settled;
+
+    /** @param last the request that the state file has; null if that is empty */
+    Follower(String stream, FollowState state, FollowState.@Nullable Sending last, LogFolder folder, Consumer<String> notes)
+            throws IOException {
+        this.stream = stream;
+        this.state = state;
+        this.last = last;
+        file = new GrowingFile(folder, last == null ? null : last.progress(), new FollowNotes(folder.path(), notes));
+    }
+
+    /**
+     * The lines of the last request of the process before, as far as a file still has them. Send them under that request's number before
+     * the first {@link #step}, and go on as another producer: nobody knows whether that number is used up.
+     */
+    List<byte[]> inDoubt() throws IOException {
+        return last == null ? List.of() : file.again(last.from(), last.end());
+    }
+
+    /** True until the first line of the log was read. */
+    boolean isAtBeginning() {
+        return file.progress().current().offset() == 0
+                && file.progress().earlier().isEmpty();
+    }
+
+    /** Sends the next lines. False if there are none at the moment. */
+    boolean step(Requests requests, int linesMax, int bytesMax, long nowNs) throws IOException {
+        if (settled == null && isAtBeginning()) {
+            settle(requests);
+        }
+        LogLines read = file.next(linesMax, bytesMax, nowNs);
+        if (read == null) {
+            settle(requests);
+            return false;
+        }
+        note(requests, read.from(), read.to().offset());
+        settled = null;
+        requests.send(read.lines());
+        return true;
+    }
+
+    /** Notes that no request is in doubt. The server forgets a producer after a day, and would then store a repeated request again. */
+    private void settle(Requests requests) throws IOException {
+        Progress now = file.progress();
+        if (settled == null
+                || !settled.current().equals(now.current())
+                || settled.strangers().size() != now.strangers().size()) {
+            note(requests, now.current(), now.current().offset());
+            settled = now;
+        }
+    }
+
+    private void note(Requests requests, Place from, long end) throws IOException {
+        state.write(new FollowState.Sending(stream, requests.producer(), requests.seq(), from, end, file.progress()));
+    }
+}

@@ -1,0 +1,35 @@
+package dev.tidemark.cli.events;
+
+import java.util.List;
+
+/**
+ * All that a follower knows of a log and its rotated files.
+ *
+ * @param current the place behind the newest line that was read
+ * @param earlier the places at which earlier files were left, oldest first; a slow writer may add lines there
+ * @param strangers files that lay beside the log before its next rotation, so they are no later part of it
+ * @param sinceUs files that were last changed before this time are history, Unix microseconds
+ */
+record Progress(Place current, List<Place> earlier, List<Stranger> strangers, long sinceUs) {
+    /**
+     * A file that isn't to be read.
+     *
+     * @param name hash code of its name
+     * @param end the place at its end
+     */
+    record Stranger(int name, Place end) {}
+
+    Progress {
+        earlier = List.copyOf(earlier);
+        strangers = List.copyOf(strangers);
+    }
+
+    /** The progress of a state file that has only a place. */
+    static Progress of(Place place) {
+        return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1);
+    }
+
+    Progress at(Place place) {
+        return new Progress(place, earlier, strangers, sinceUs);
+    }
+}

@@ -1,0 +1,259 @@
+package dev.tidemark.cli.events;
+
+import dev.tidemark.cli.events.LogFolder.Listing;
+import dev.tidemark.cli.events.Progress.Stranger;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells for one listing which file is which. There is one rule: each known place takes the oldest file that has its bytes. A file that is
+ * left over is a later part of the log if it was changed since, if it is no stranger, and if its name is of the log's kind.
+ *
+ * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines.
+ */
+final class Whereabouts {
+    private static final int STRANGERS_MAX = 12;
+    private static final int PROOF_BYTES = 4 << 10;
+
+    private final Progress progress;
+    private final Listing listing;
+    /** Files that no place has taken, oldest first. */
+    private final List<LogFile> rest = new ArrayList<>();
+
+    private final List<LogFile> strangers = new ArrayList<>();
+    /** Files of earlier places, by their index in the progress. */
+    private final Map<Integer, LogFile> earlier = new LinkedHashMap<>();
+
+    private final @Nullable LogFile current;
+    private @Nullable LogFile copy;
+
+    Whereabouts(Progress progress, Listing listing) throws IOException {
+        this.progress = progress;
+        this.listing = listing;
+        Place place = progress.current();
+        List<LogFile> recent = new ArrayList<>();
+        for (LogFile file : listing.rotated()) {
+            if (isStranger(file)) {
+                strangers.add(file);
+            } else if (file.modifiedUs() >= progress.sinceUs() || file.inode() == place.inode() || isOldProof(place, file)) {
+                recent.add(file);
+            }
+        }
+        rest.addAll(LogNames.oldestFirst(recent));
+        // Stronger proofs go first: an unchanged file, then the place with more bytes before it.
+        findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
+        findEarlier((left, file) -> left.offset() > place.offset() && hasChanged(left) && left.isIn(file));
+        current = findCurrent(place);
+        rest.remove(current);
+        findEarlier((left, file) -> hasChanged(left) && left.isIn(file));
+    }
+
+    @FunctionalInterface
+    private interface Proof {
+        boolean holds(Place place, LogFile file) throws IOException;
+    }
+
+    /** The file of the current place; null if it is gone. */
+    @Nullable
+    LogFile current() {
+        return current;
+    }
+
+    /** The file of an earlier place; null if that is history, or gone. */
+    @Nullable
+    LogFile earlier(int index) {
+        return earlier.get(index);
+    }
+
+    /** A file that was passed over because the newest file begins with all of it. */
+    @Nullable
+    LogFile copy() {
+        return copy;
+    }
+
+    Listing listing() {
+        return listing;
+    }
+
+    // ---- places
+
+    /** A state file that has only a place doesn't tell when its file began. Enough bytes before the place prove an older copy. */
+    private static boolean isOldProof(Place place, LogFile file) throws IOException {
+        boolean isProof = file.modifiedUs() == place.modifiedUs()
+                || (place.offset() > PROOF_BYTES && !(file instanceof GzipLogFile));
+        return place.head().isEmpty() && place.offset() > 0 && isProof && place.isIn(file);
+    }
+
+    private boolean hasChanged(Place left) {
+        return listing.rotated().stream().noneMatch(file -> file.modifiedUs() == left.modifiedUs());
+    }
+
+    private void findEarlier(Proof proof) throws IOException {
+        for (int i = 0; i < progress.earlier().size(); i++) {
+            LogFile file = earlier.containsKey(i) ? null : first(rest, progress.earlier().get(i), proof);
+            if (file != null) {
+                earlier.put(i, file);
+                rest.remove(file);
+            }
+        }
+    }
+
+    private @Nullable LogFile findCurrent(Place place) throws IOException {
+        LogFile live = listing.live();
+        boolean inLive = live != null && place.isIn(live);
+        boolean stayed = inLive && live != null && live.inode() == place.inode();
+        List<LogFile> usual = rest.stream()
+                .filter(file -> isOfKnownKind(file) || listing.isDated(file))
+                .toList();
+        LogFile file = first(usual, place, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
+        if (stayed && file == null) {
+            copy = first(usual, place, Place::isIn);
+            return live;
+        }
+        if (file == null) {
+            file = first(rest, place, (known, other) -> other.inode() == known.inode() && known.isIn(other));
+        }
+        if (file == null && place.offset() > 0) {
+            file = first(rest, place, Place::isIn);
+        }
+        if (file == null && !inLive) {
+            file = shortCopy(usual, place);
+        }
+        if (file == null && !inLive && !place.head().isEmpty()) {
+            file = shortCopy(rest, place);
+        }
+        return file == null && inLive ? live : file;
+    }
+
+    /** The copy that ends before the place: the last one that was made before the place was reached. */
+    private static @Nullable LogFile shortCopy(List<LogFile> files, Place place) throws IOException {
+        LogFile copy = null;
+        for (LogFile file : files) {
+            if ((copy == null || file.modifiedUs() < place.modifiedUs()) && place.isBehindEndOf(file)) {
+                copy = file;
+            }
+        }
+        return copy;
+    }
+
+    private static @Nullable LogFile first(List<LogFile> files, Place place, Proof proof) throws IOException {
+        for (LogFile file : files) {
+            if (proof.holds(place, file)) {
+                return file;
+            }
+        }
+        return null;
+    }
+
+    // ---- later parts
+
+    /** The files behind the current one in their order; the newest file is the last. */
+    List<LogFile> later() throws IOException {
+        LogFile live = listing.live();
+        if (live != null && live.equals(current)) {
+            return List.of();
+        }
+        List<LogFile> parts = new ArrayList<>();
+        for (LogFile file : rest) {
+            if (file.modifiedUs() >= progress.sinceUs() && isOfTheLogsKind(file) && !isOlderCopy(file)) {
+                parts.add(file);
+            }
+        }
+        List<LogFile> later = new ArrayList<>(LogNames.oldestFirst(parts));
+        // Only a single file can be a copy under way. Asking about it sooner would inflate it sooner.
+        if (later.size() == 1 && listing.isCopyOfLive(later.get(0))) {
+            copy = later.remove(0);
+        }
+        if (live != null && !live.isEmpty()) {
+            later.add(live);
+        }
+        return later;
+    }
+
+    /** Files that changed since, but whose names don't say that they belong to the log. */
+    List<LogFile> doubtful() {
+        return rest.stream().filter(file -> !isOfTheLogsKind(file)).toList();
+    }
+
+    /** True for worker.log.2, and for worker-2.log only if the current place was found in a file such as worker-1.log. */
+    private boolean isOfTheLogsKind(LogFile file) {
+        return isOfKnownKind(file)
+                || (current == null ? listing.isDated(file) : LogNames.isAlike(file.name(), current.name()));
+    }
+
+    private boolean isOfKnownKind(LogFile file) {
+        return listing.isUsual(file)
+                || earlier.values().stream().anyMatch(left -> LogNames.isAlike(file.name(), left.name()));
+    }
+
+    /** True for a copy of the current file's beginning after which no truncation came. */
+    private boolean isOlderCopy(LogFile file) throws IOException {
+        return current != null && file.modifiedUs() < current.modifiedUs() && file.end().isIn(current);
+    }
+
+    // ---- strangers
+
+    private boolean isStranger(LogFile file) throws IOException {
+        for (Stranger stranger : progress.strangers()) {
+            Place end = stranger.end();
+            boolean sameFile = file.inode() == end.inode();
+            boolean sameTime = file.modifiedUs() == end.modifiedUs();
+            if (sameFile && sameTime) {
+                return true;
+            }
+            boolean isRecent = file.modifiedUs() >= progress.sinceUs();
+            boolean sameName = LogNames.unpacked(file.name()).hashCode() == stranger.name();
+            boolean grown = sameName && sameFile;
+            boolean packed = sameTime || (sameName && file instanceof GzipLogFile);
+            if (isRecent && (grown || (packed && file.size() == end.offset())) && end.isIn(file)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * The newest files that lie beside the log while the current place is in its newest file.
+     *
+     * @param isFirst true if no line was read so far, so that the place proves nothing
+     */
+    List<Stranger> strangers(boolean isFirst) throws IOException {
+        List<LogFile> newest = listing.rotated().stream()
+                .filter(file -> !(file instanceof GzipLogFile) || file.modifiedUs() >= progress.sinceUs())
+                .filter(file -> !earlier.containsValue(file) && !isOfEarlier(file))
+                .sorted(Comparator.comparingLong(LogFile::modifiedUs).reversed())
+                .limit(STRANGERS_MAX)
+                .toList();
+        List<Stranger> found = new ArrayList<>();
+        for (LogFile file : newest) {
+            if (strangers.contains(file)
+                    || file.modifiedUs() < progress.sinceUs()
+                    || !(isFirst ? listing.isCopyOfLive(file) : progress.current().fits(file))) {
+                Place end = endOf(file);
+                // A file of only NULs may be the beginning of a copy.
+                if (end.start() < end.offset()) {
+                    found.add(new Stranger(file.name().hashCode(), end));
+                }
+            }
+        }
+        return found;
+    }
+
+    private Place endOf(LogFile stranger) throws IOException {
+        for (Stranger known : progress.strangers()) {
+            if (known.end().inode() == stranger.inode() && known.end().modifiedUs() == stranger.modifiedUs()) {
+                return known.end();
+            }
+        }
+        return stranger.end();
+    }
+
+    private boolean isOfEarlier(LogFile file) {
+        return progress.earlier().stream().anyMatch(left -> left.modifiedUs() == file.modifiedUs());
+    }
+}

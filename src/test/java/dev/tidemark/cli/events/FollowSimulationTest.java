@@ -1,0 +1,59 @@
+package dev.tidemark.cli.events;
+
+import dev.tidemark.cli.events.FollowState.Sending;
+import dev.tidemark.fold.Simulation;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Followed files under seeded rotations and kills; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
+class FollowSimulationTest {
+    @TempDir
+    Path dir;
+
+    @Test
+    void eachLineThatAFileHasIsStoredOnce() {
+        Simulation.assertNoSeedFails(30, seed -> new FollowSimulation(dir, seed, last -> last));
+    }
+
+    @Test
+    void aFollowerThatForgetsTheRequestInDoubtIsFound() {
+        assertFound(
+                "a forgotten request",
+                "missing",
+                last -> new Sending(last.stream(), last.producer(), last.seq(), last.from(), last.from().offset(), last.progress()));
+    }
+
+    @Test
+    void aFollowerThatRepeatsUnderAnotherNumberIsFound() {
+        assertFound(
+                "another number",
+                "twice",
+                last -> new Sending(last.stream(), last.producer(), last.seq() + 1, last.from(), last.end(), last.progress()));
+    }
+
+    @Test
+    void aFollowerThatForgetsItsNeighboursIsFound() {
+        assertFoundInProgress(
+                "forgotten neighbours", "foreign", was -> new Progress(was.current(), was.earlier(), List.of(), was.sinceUs()));
+    }
+
+    @Test
+    void aFollowerThatForgetsTheFilesItHasLeftIsFound() {
+        assertFoundInProgress(
+                "forgotten files", "twice", was -> new Progress(was.current(), List.of(), was.strangers(), was.sinceUs()));
+    }
+
+    private void assertFoundInProgress(String bug, String symptom, UnaryOperator<Progress> change) {
+        assertFound(
+                bug,
+                symptom,
+                last -> new Sending(last.stream(), last.producer(), last.seq(), last.from(), last.end(), change.apply(last.progress())));
+    }
+
+    private void assertFound(String bug, String symptom, UnaryOperator<Sending> restart) {
+        Simulation.assertFoundSoon(bug, symptom, seed -> new FollowSimulation(dir, seed, restart));
+    }
+}
