@@ -77,7 +77,8 @@ public final class RespEdge extends VerticleBase {
                 parts.cursors,
                 parts.blocked,
                 parts.limits,
-                loop));
+                loop,
+                parts.clock));
         shared = new RespConnection.Shared(
                 commands::run, parts.connections, parts.limits, options.pingMs(), options.closeMs(), parts.clock);
         NetServer starting = vertx.createNetServer(serverOptions());

@@ -84,6 +84,86 @@ class RespIT {
         }
     }
 
+    // ---- transactions, and commands with which clients look around
+
+    private static String transaction(RespSocket client, List<String> commands) throws IOException {
+        assertEquals("+OK\r\n", client.ask("MULTI"));
+        for (String command : commands) {
+            assertEquals("+QUEUED\r\n", client.ask(command.split(" ", -1)), command);
+        }
+        return client.ask("EXEC");
+    }
+
+    @Test
+    void aTransactionAnswersAsItsCommandsDoAloneAndNeverWaits() throws Exception {
+        archiveAndLiveLog("queued");
+        append("queued", 25, 9_000);
+        List<String> commands = List.of(
+                "XLEN queued", "XRANGE queued - +", "XRANGE queued x +", "XINFO STREAM queued", "KEYS queue?", "PING");
+        try (RespSocket client = new RespSocket(PORT)) {
+            for (String version : List.of("2", "3")) {
+                client.ask("HELLO", version);
+                StringBuilder alone = new StringBuilder("*" + commands.size() + "\r\n");
+                for (String command : commands) {
+                    alone.append(client.ask(command.split(" ", -1)));
+                }
+                assertEquals(alone.toString(), transaction(client, commands));
+            }
+            assertEquals("*1\r\n_\r\n", transaction(client, List.of("XREAD BLOCK 0 STREAMS queued $")));
+            assertEquals("*0\r\n", transaction(client, List.of()));
+        }
+    }
+
+    /** Random sequences, wrong ones included. */
+    @Test
+    void transactionsBeginAndEndAsThoseOfARedis(@TempDir Path dir) throws Exception {
+        List<String> commands = List.of(
+                "MULTI", "MULTI", "EXEC", "EXEC", "DISCARD", "RESET", "PING", "XLEN none", "XLEN", "XRANGE none x +", "SELECT 0");
+        Random random = new Random(Long.getLong("tidemark.seed", 1));
+        try (RedisProcess redis = InstalledRedis.start(dir);
+                RespSocket theirs = new RespSocket(redis.port());
+                RespSocket ours = new RespSocket(PORT)) {
+            for (int i = 0; i < 1_000; i++) {
+                String[] command = commands.get(random.nextInt(commands.size())).split(" ", -1);
+                assertEquals(theirs.ask(command), ours.ask(command), i + ": " + String.join(" ", command));
+            }
+        }
+    }
+
+    @Test
+    void aTransactionThatIsTooLargeOrWritesRunsNothing() throws Exception {
+        try (RespSocket client = new RespSocket(PORT)) {
+            client.ask("MULTI");
+            for (int i = 0; i < 4; i++) {
+                assertEquals("+QUEUED\r\n", client.ask("ECHO", "x".repeat(1_000_000)));
+            }
+            assertTrue(client.ask("ECHO", "x".repeat(1_000_000)).contains("may have 10000 commands and 4 MiB"));
+            assertTrue(client.ask("EXEC").startsWith("-EXECABORT "));
+            client.ask("MULTI");
+            assertTrue(client.ask("XADD", "a", "*", "b", "c").contains("append with HTTP"));
+            assertTrue(client.ask("EXEC").startsWith("-EXECABORT "));
+            assertEquals("+PONG\r\n", client.ask("PING"));
+        }
+    }
+
+    @Test
+    void clientsLookAroundAndOnlyWritersHearOfWriting() throws Exception {
+        IntStream.range(0, 300).forEach(n -> SERVER.api().put("many-" + n, "{}"));
+        try (RespSocket client = new RespSocket(PORT)) {
+            assertTrue(client.ask("KEYS", "many-*").startsWith("*300\r\n"));
+            assertEquals(RespSocket.request("many-98", "many-99"), client.ask("KEYS", "many-9[89]"));
+            assertTrue(client.ask("TIME").matches("\\*2\r\n\\$10\r\n\\d{10}\r\n\\$\\d\r\n\\d{1,6}\r\n"));
+            assertEquals(RespSocket.request("databases", "1"), client.ask("CONFIG", "GET", "DATA*", "dir"));
+            for (String command : List.of("CLIENT", "COMMAND", "CONFIG", "MEMORY", "XINFO")) {
+                assertTrue(client.ask(command, "HELP").contains("\r\n+HELP\r\n"), command);
+            }
+            for (String command : List.of("XREADGROUP GROUP g c STREAMS a >", "XACK a g 1", "XINFO CONSUMERS many-1 g")) {
+                assertTrue(client.ask(command.split(" ", -1)).contains("no consumer groups; read with XREAD"), command);
+            }
+            assertTrue(client.ask("GET", "a").contains("read with XRANGE"));
+        }
+    }
+
     // ---- side by side with a Redis
 
     /** Random reads of the same entries, wrong ones included. */

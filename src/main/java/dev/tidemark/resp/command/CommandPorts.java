@@ -2,6 +2,7 @@ package dev.tidemark.resp.command;
 
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * @param blocked number of clients of all edges that wait for events
  * @param limits limits for each client
  * @param loop the event loop that runs the commands
+ * @param clock tells the time
  */
 public record CommandPorts(
         Reads reads,
@@ -25,7 +27,8 @@ public record CommandPorts(
         ScanCursors cursors,
         AtomicInteger blocked,
         ClientLimits limits,
-        EventLoop loop) {
+        EventLoop loop,
+        Clock clock) {
     EntryRange.Rules rules() {
         return new EntryRange.Rules(reads, entriesMax, passesGaps);
     }

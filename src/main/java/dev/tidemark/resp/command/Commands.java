@@ -4,6 +4,7 @@ import static dev.tidemark.resp.command.Command.now;
 
 import dev.tidemark.resp.command.Command.Keys;
 import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Transaction;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
@@ -24,6 +25,9 @@ public final class Commands {
     /** Words that only web pages and other clients of HTTP send. A page may send them to any port of the user's machine. */
     private static final Set<String> HTTP = Set.of("post", "host:");
 
+    /** Commands that run at once within a transaction. */
+    private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "quit", "reset");
+
     private static final int QUOTED_CHARS_MAX = 128;
 
     private final Map<String, Command> table = new TreeMap<>();
@@ -32,6 +36,9 @@ public final class Commands {
         connectionCommands();
         keyCommands(new KeyCommands(ports));
         streamCommands(new StreamCommands(ports), ports);
+        serverCommands(ports);
+        transactionCommands();
+        table.values().stream().filter(command -> !command.parts().isEmpty()).forEach(Commands::addHelp);
     }
 
     private void add(Command command) {
@@ -63,6 +70,7 @@ public final class Commands {
         add(Command.of("ttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, now(KeyCommands::timeToLive)));
         add(Command.of("pttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, now(KeyCommands::timeToLive)));
         add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, now(keys::scan)));
+        add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, KeysCommand::run));
         String server = "server";
         add(Command.of("dbsize", 1, server, "Counts the streams.", Keys.NONE, now(KeyCommands::size)));
         add(Command.of("info", -1, server, "Tells about the server.", Keys.NONE, now(keys::info)));
@@ -95,7 +103,31 @@ public final class Commands {
                 answer -> ReadCommand.run(answer, ports)));
         add(Command.of("xinfo", -2, group, "Commands about streams.", Keys.NONE, Commands::noPart)
                 .with("stream", -3, "Describes a stream.", Keys.SECOND, streams::info)
-                .with("groups", 3, "Returns no groups.", Keys.SECOND, now(StreamCommands::groups)));
+                .with("groups", 3, "Returns no groups.", Keys.SECOND, now(StreamCommands::groups))
+                .with("consumers", 4, "Fails: there are no groups.", Keys.SECOND, now(StreamCommands::consumers)));
+    }
+
+    private void serverCommands(CommandPorts ports) {
+        String group = "server";
+        add(Command.of("time", 1, group, "Returns the server's time.", Keys.NONE, now(answer -> ServerCommands.time(answer, ports.clock()))));
+        add(Command.of("config", -2, group, "Commands about parameters.", Keys.NONE, Commands::noPart)
+                .with("get", -3, "Returns the parameters whose names match.", Keys.NONE, now(ServerCommands::parameters)));
+    }
+
+    private void transactionCommands() {
+        String group = "transactions";
+        add(Command.of("multi", 1, group, "Begins to queue commands.", Keys.NONE, now(TransactionCommands::begin)));
+        add(Command.of("exec", 1, group, "Runs the queued commands.", Keys.NONE, TransactionCommands::execute));
+        add(Command.of("discard", 1, group, "Drops the queued commands.", Keys.NONE, now(TransactionCommands::discard)));
+    }
+
+    private static void addHelp(Command command) {
+        var unused = command.with("help", 2, "Returns this text.", Keys.NONE, now(answer -> {
+            answer.out.array(1 + 2L * command.parts().size());
+            answer.out.word(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> ...]. Subcommands are:");
+            command.parts()
+                    .forEach((name, part) -> answer.out.word(name.toUpperCase(Locale.ROOT)).word("    " + part.summary()));
+        }));
     }
 
     // ---- running
@@ -112,6 +144,12 @@ public final class Commands {
         if (!answer.client.isKnown() && !FOR_ALL.contains(command.name())) {
             throw ErrorReply.noAuth();
         }
+        Transaction open = answer.client.transaction;
+        if (open != null && !NEVER_QUEUED.contains(command.name())) {
+            open.add(request);
+            answer.out.word("QUEUED");
+            return Future.succeededFuture();
+        }
         return command.run().apply(answer);
     }
 
@@ -120,7 +158,7 @@ public final class Commands {
         if (command == null) {
             throw ErrorReply.error("unknown command '" + cut(request.text(0)) + "', with args beginning with: "
                     + arguments(request)
-                    + "(Tidemark only reads here; append with HTTP: POST /v1/streams/{stream}/events)");
+                    + "(" + MissingCommands.advice(request.name(0)) + ")");
         }
         if (command.parts().isEmpty() || request.count() == 1) {
             return command;

@@ -110,7 +110,7 @@ final class KeyCommands {
         return (int) Math.min(count, SCAN_COUNT_MAX);
     }
 
-    private static List<String> names(List<LiveStream> streams, @Nullable Glob match) {
+    static List<String> names(List<LiveStream> streams, @Nullable Glob match) {
         return streams.stream()
                 .map(stream -> stream.name().value())
                 .filter(name -> match == null || match.matches(name))

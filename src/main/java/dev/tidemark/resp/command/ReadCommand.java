@@ -188,7 +188,7 @@ final class ReadCommand {
             stopWaiting();
             writeSize(found.size());
             write(0, found, entries);
-        } else if (blockMs < 0) {
+        } else if (blockMs < 0 || !answer.mayBlock()) {
             endWithoutEntries();
         } else {
             await();

@@ -76,6 +76,12 @@ final class StreamCommands {
         answer.out.array(0);
     }
 
+    /** {@code XINFO CONSUMERS key group}. */
+    static void consumers(Answer answer) {
+        var unused = existing(answer);
+        throw new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS);
+    }
+
     /** {@code XINFO STREAM key [FULL [COUNT n]]}. */
     Future<Void> info(Answer answer) {
         LiveStream stream = existing(answer);

@@ -5,6 +5,8 @@ import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Iterator;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +28,15 @@ public final class Answer {
     public boolean isLast;
 
     private final RespConnection connection;
-    private boolean begun;
+    /** The answer to {@code EXEC} of which this one is a part; null if it stands alone. */
+    private final @Nullable Answer outer;
 
-    Answer(RespConnection connection, Client client, Request request) {
+    private boolean begun;
+    /** Heap that the requests of this answer's transaction take. */
+    private long transactionBytes;
+
+    Answer(RespConnection connection, Client client, Request request, @Nullable Answer outer) {
+        this.outer = outer;
         this.connection = connection;
         this.client = client;
         this.request = request;
@@ -40,6 +48,16 @@ public final class Answer {
         return begun;
     }
 
+    /** False within a transaction, where a read never waits for events. */
+    public boolean mayBlock() {
+        return outer == null;
+    }
+
+    /** The answer that the connection knows. */
+    private Answer whole() {
+        return outer == null ? this : outer;
+    }
+
     /** Size that a piece of an answer may have now. */
     public int pieceBytes() {
         return connection.memory.pieceBytes();
@@ -47,7 +65,7 @@ public final class Answer {
 
     /** Counts the events that the answer keeps on the heap until the client takes them. */
     public void keeps(long bytes) {
-        connection.intake.keepsEvents(request.bytes() + bytes);
+        connection.intake.keepsEvents(request.bytes() + bytes + client.queuedBytes() + whole().transactionBytes);
     }
 
     /** Sends what was written, and runs the next step when the client can take more. */
@@ -59,16 +77,39 @@ public final class Answer {
 
     /** Runs a step after other work of this event loop has had its turn. */
     public void later(Promise<?> whole, Runnable step) {
-        connection.later(this, () -> guard(whole, step));
+        connection.later(whole(), () -> guard(whole, step));
     }
 
     /** Hands a result to {@code then}. A failure, also one of {@code then}, fails the whole. */
     public <T> void on(Future<T> future, Promise<?> whole, Consumer<T> then) {
-        future.onComplete(result -> connection.here(this, () -> {
+        future.onComplete(result -> connection.here(whole(), () -> {
             if (result.succeeded()) {
                 guard(whole, () -> then.accept(result.result()));
             } else {
                 whole.tryFail(result.cause());
+            }
+        }));
+    }
+
+    /** Answers with an array of the answers to a transaction's requests, each sent before the next request runs. */
+    public Future<Void> runAll(Transaction transaction) {
+        List<Request> requests = transaction.requests();
+        transactionBytes = transaction.bytes();
+        Promise<Void> done = Promise.promise();
+        out.array(requests.size());
+        flush(done, () -> runNext(requests.iterator(), done));
+        return done.future();
+    }
+
+    private void runNext(Iterator<Request> requests, Promise<Void> done) {
+        if (!requests.hasNext()) {
+            done.complete();
+            return;
+        }
+        Answer part = new Answer(connection, client, requests.next(), this);
+        connection.run(part).onComplete(result -> connection.here(this, () -> {
+            if (connection.finish(part, result)) {
+                connection.whenWritable(() -> guard(done, () -> runNext(requests, done)));
             }
         }));
     }

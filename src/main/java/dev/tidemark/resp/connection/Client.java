@@ -5,6 +5,7 @@ import dev.tidemark.access.Caller;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.resp.protocol.ErrorReply;
+import dev.tidemark.resp.protocol.Request;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import java.nio.ByteBuffer;
@@ -21,6 +22,8 @@ public final class Client {
     public String name = "";
     /** Version of the protocol that the client wants, 2 or 3. */
     public int protocol = 2;
+    /** The requests since {@code MULTI}; null if there is no transaction. */
+    public @Nullable Transaction transaction;
 
     private final String address;
     private final AccessControl access;
@@ -39,7 +42,22 @@ public final class Client {
     public void reset() {
         name = "";
         protocol = 2;
+        transaction = null;
         caller = access.caller(null);
+    }
+
+    /** Notes a refusal. That ends a transaction if the client meant to end it, and otherwise spoils it. */
+    void refused(Request request) {
+        if (request.name(0).equals("exec") || request.name(0).equals("discard")) {
+            transaction = null;
+        } else if (transaction != null) {
+            transaction.refuse();
+        }
+    }
+
+    /** Heap that the requests of the open transaction take. */
+    long queuedBytes() {
+        return transaction == null ? 0 : transaction.bytes();
     }
 
     /** True if the client has shown a valid token, or needs none. */

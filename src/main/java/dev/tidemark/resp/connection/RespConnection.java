@@ -108,7 +108,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public void waits(long bytes) {
-        intake.keepsEvents(bytes);
+        intake.keepsEvents(bytes + client.queuedBytes());
     }
 
     private void take(Object message) {
@@ -116,7 +116,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             // Of a connection that was never begun, these are bytes.
             ReferenceCountUtil.release(message);
         } else if (message instanceof Request request) {
-            begin(new Answer(this, client, request));
+            begin(new Answer(this, client, request, null));
         } else if (message instanceof ErrorReply wrong) {
             refuse(wrong);
         }
@@ -132,40 +132,53 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     private void begin(Answer begun) {
         answer = begun;
+        run(begun).onComplete(result -> here(begun, () -> end(begun, result)));
+    }
+
+    /** Runs the command of an answer, or of a part of a transaction's answer. */
+    Future<Void> run(Answer begun) {
         begun.keeps(0);
-        Future<Void> ended;
         try {
             if (shared.limits.countsBytes()) {
                 shared.limits.checkBytes(client.identity());
             }
-            ended = shared.commands.apply(begun);
+            return shared.commands.apply(begun);
         } catch (RuntimeException e) {
-            ended = Future.failedFuture(e);
+            return Future.failedFuture(e);
         }
-        ended.onComplete(result -> here(begun, () -> end(begun, result)));
     }
 
-    private void end(Answer ended, AsyncResult<Void> result) {
+    /** Sends the rest of what {@link #run} began, or its failure. False if the connection had to be cut instead. */
+    boolean finish(Answer ended, AsyncResult<Void> result) {
         if (result.failed()) {
             ErrorReply error = error(result.cause());
             if (ended.hasBegun()) {
                 LOG.debug("an answer was cut off: {}", error.text());
                 abort();
-                return;
+                return false;
             }
+            client.refused(ended.request);
             ended.out.clear();
             ended.out.error(error);
         }
         if (ended.out.length() > 0) {
             send(ended.out.take());
         }
-        answer = null;
-        sinceNs = shared.clock.monotonicNs();
-        intake.keepsEvents(0);
         if (shared.limits.countsBytes()) {
-            shared.limits.used(client.identity(), ended.request.bytes() + sentBytes);
+            // The bytes of a queued request were counted when it came.
+            shared.limits.used(client.identity(), (ended == answer ? ended.request.bytes() : 0) + sentBytes);
         }
         sentBytes = 0;
+        return true;
+    }
+
+    private void end(Answer ended, AsyncResult<Void> result) {
+        if (!finish(ended, result)) {
+            return;
+        }
+        answer = null;
+        sinceNs = shared.clock.monotonicNs();
+        intake.keepsEvents(client.queuedBytes());
         if (ended.isLast || intake.inputEnded) {
             close();
         } else {
