@@ -263,11 +263,13 @@ class AccessIT {
         assertEquals("0", redisCli(writer, "XLEN", "orders/1"));
         assertEquals("1", redisCli(admin, "XLEN", "secrets"));
         assertEquals("orders/1", redisCli(reader, "KEYS", "*"));
-        try (RespSocket client = new RespSocket(SelfSigned.tls().getSocketFactory().createSocket("127.0.0.1", respPort()))) {
+        try (RespSocket client =
+                new RespSocket(SelfSigned.tls().getSocketFactory().createSocket("127.0.0.1", respPort()))) {
             for (String command : List.of("MULTI", "KEYS *", "TIME", "CONFIG GET *")) {
                 assertTrue(client.ask(command.split(" ", -1)).startsWith("-NOAUTH "), command);
             }
-            for (String command : List.of("AUTH " + admin, "MULTI", "XLEN secrets", "AUTH " + reader, "XLEN secrets", "KEYS s*")) {
+            for (String command :
+                    List.of("AUTH " + admin, "MULTI", "XLEN secrets", "AUTH " + reader, "XLEN secrets", "KEYS s*")) {
                 client.ask(command.split(" ", -1));
             }
             assertEquals("*4\r\n:1\r\n+OK\r\n:0\r\n*0\r\n", client.ask("EXEC"));

@@ -54,7 +54,8 @@ class LogrotateIT {
 
     private static List<List<String>> combinations() {
         if (ROTATIONS == 0) {
-            return List.of(List.of("create", "compress", "delaycompress"), List.of("copytruncate", KEEPS_OFFSET, "compress"));
+            return List.of(
+                    List.of("create", "compress", "delaycompress"), List.of("copytruncate", KEEPS_OFFSET, "compress"));
         }
         List<List<String>> all = new ArrayList<>();
         for (String way : List.of("create", "copytruncate", "copytruncate " + KEEPS_OFFSET)) {
@@ -122,7 +123,9 @@ class LogrotateIT {
                 Future<?> writer = threads.submit(this::write);
                 for (int rotation = 1; rotation <= rotations; rotation++) {
                     int due = written + 200 + random.nextInt(1_200);
-                    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(1)).until(() -> written >= due);
+                    await().pollInterval(Duration.ofMillis(10))
+                            .atMost(Duration.ofMinutes(1))
+                            .until(() -> written >= due);
                     writeNeighbours();
                     if (!follower.isAlive() && random.nextInt(2) == 0) {
                         follower = follow();
@@ -164,7 +167,8 @@ class LogrotateIT {
         }
 
         private Process logrotate(int rotation) throws IOException {
-            List<String> lines = new ArrayList<>(List.of(log + " {", "rotate 1000", "dateformat -20261224" + (1_000 + rotation)));
+            List<String> lines =
+                    new ArrayList<>(List.of(log + " {", "rotate 1000", "dateformat -20261224" + (1_000 + rotation)));
             options.stream().filter(option -> !option.equals(KEEPS_OFFSET)).forEach(lines::add);
             lines.add("}");
             Path configuration = Files.write(folder.resolve("logrotate.conf"), lines);
@@ -232,13 +236,15 @@ class LogrotateIT {
             assertTrue(held > written / 2, "the files have only " + held + " lines");
             missing.andNot(stored);
             return written + " lines written, " + held + " in files, " + stored.cardinality() + " stored; twice "
-                    + twice.stream().limit(20).toList() + ", foreign " + foreign.stream().limit(20).toList() + ", missing " + missing;
+                    + twice.stream().limit(20).toList() + ", foreign "
+                    + foreign.stream().limit(20).toList() + ", missing " + missing;
         }
 
         private BitSet held() throws IOException {
             BitSet held = new BitSet();
             try (Stream<Path> files = Files.list(folder)) {
-                for (Path file : files.filter(path -> path.toString().contains("worker.log")).toList()) {
+                for (Path file : files.filter(path -> path.toString().contains("worker.log"))
+                        .toList()) {
                     try (InputStream raw = Files.newInputStream(file);
                             InputStream text = file.toString().endsWith(".gz") ? new GZIPInputStream(raw) : raw) {
                         LINE.matcher(new String(text.readAllBytes(), StandardCharsets.ISO_8859_1))

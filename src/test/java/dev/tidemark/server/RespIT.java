@@ -118,7 +118,17 @@ class RespIT {
     @Test
     void transactionsBeginAndEndAsThoseOfARedis(@TempDir Path dir) throws Exception {
         List<String> commands = List.of(
-                "MULTI", "MULTI", "EXEC", "EXEC", "DISCARD", "RESET", "PING", "XLEN none", "XLEN", "XRANGE none x +", "SELECT 0");
+                "MULTI",
+                "MULTI",
+                "EXEC",
+                "EXEC",
+                "DISCARD",
+                "RESET",
+                "PING",
+                "XLEN none",
+                "XLEN",
+                "XRANGE none x +",
+                "SELECT 0");
         Random random = new Random(Long.getLong("tidemark.seed", 1));
         try (RedisProcess redis = InstalledRedis.start(dir);
                 RespSocket theirs = new RespSocket(redis.port());
@@ -157,7 +167,8 @@ class RespIT {
             for (String command : List.of("CLIENT", "COMMAND", "CONFIG", "MEMORY", "XINFO")) {
                 assertTrue(client.ask(command, "HELP").contains("\r\n+HELP\r\n"), command);
             }
-            for (String command : List.of("XREADGROUP GROUP g c STREAMS a >", "XACK a g 1", "XINFO CONSUMERS many-1 g")) {
+            for (String command :
+                    List.of("XREADGROUP GROUP g c STREAMS a >", "XACK a g 1", "XINFO CONSUMERS many-1 g")) {
                 assertTrue(client.ask(command.split(" ", -1)).contains("no consumer groups; read with XREAD"), command);
             }
             assertTrue(client.ask("GET", "a").contains("read with XRANGE"));

@@ -4,6 +4,7 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.text.OtherFormat;
+import dev.tidemark.runtime.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -21,6 +22,8 @@ final class FollowFileRun {
     private static final int BYTES_MAX = 512 << 10;
 
     private static final long LOOK_EVERY_MS = 200;
+    /** Time for which a server remembers the requests of a producer. */
+    private static final long REMEMBERED_MS = 24 * 3_600_000L;
 
     private final TidemarkClient.Builder server;
     private final String stream;
@@ -88,6 +91,7 @@ final class FollowFileRun {
             Follower follower = new Follower(stream, state, last, folder, terminal::note);
             List<byte[]> inDoubt = follower.inDoubt();
             if (last != null && !inDoubt.isEmpty()) {
+                noteAge();
                 Requests again = new Requests(last.producer(), last.seq());
                 again.run.repeating(true);
                 new StopSignal(again.run, null, terminal).during(() -> again.send(inDoubt));
@@ -103,6 +107,15 @@ final class FollowFileRun {
                     }
                 }
             });
+        }
+    }
+
+    private void noteAge() throws IOException {
+        long ageMs =
+                Clock.system().wallMs() - Files.getLastModifiedTime(statePath).toMillis();
+        if (ageMs > REMEMBERED_MS) {
+            terminal.note("the last request before the stop is sent again. The server remembers a request for a day, so"
+                    + " up to " + LINES_MAX + " lines may be stored twice");
         }
     }
 

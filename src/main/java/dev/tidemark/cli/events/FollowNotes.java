@@ -47,7 +47,8 @@ final class FollowNotes {
         denied.ends();
         if (listing.has(file) && !file.equals(listing.live()) && !file.equals(named)) {
             named = file;
-            out.accept("reading " + (from.offset() == 0 ? "" : "the rest of ") + file.path() + ", a rotated part of " + log);
+            out.accept("reading " + (from.offset() == 0 ? "" : "the rest of ") + file.path() + ", a rotated part of "
+                    + log);
         }
     }
 
@@ -120,6 +121,10 @@ final class FollowNotes {
                                 + " lines are missing unless they were read before the rotation");
             }
         }
+        passedOver(seen);
+    }
+
+    void passedOver(Whereabouts seen) {
         for (LogFile file : seen.doubtful()) {
             once("doubtful " + file.name(), file.path() + " isn't read: its name isn't like that of a rotated " + log);
         }

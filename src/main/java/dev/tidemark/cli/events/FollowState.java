@@ -40,7 +40,8 @@ class FollowState implements Closeable {
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
                     + ",\"current\":{" + members(progress.current()) + "},\"earlier\":"
                     + array(progress.earlier().stream().map(FollowState::members)) + ",\"strangers\":"
-                    + array(progress.strangers().stream().map(file -> "\"name\":" + file.name() + "," + members(file.end())))
+                    + array(progress.strangers().stream()
+                            .map(file -> "\"name\":" + file.name() + "," + members(file.end())))
                     + "}\n";
         }
 
@@ -102,7 +103,9 @@ class FollowState implements Closeable {
 
     private static Stream<JsonFields> objects(JsonFields fields, String key) {
         byte[] array = fields.raw(key);
-        return array == null ? Stream.empty() : JsonFields.elements(array).stream().map(JsonFields::of);
+        return array == null
+                ? Stream.empty()
+                : JsonFields.elements(array).stream().map(JsonFields::of);
     }
 
     private final Path path;

@@ -29,7 +29,12 @@ final class Follower {
     private @Nullable Progress settled;
 
     /** @param last the request that the state file has; null if that is empty */
-    Follower(String stream, FollowState state, FollowState.@Nullable Sending last, LogFolder folder, Consumer<String> notes)
+    Follower(
+            String stream,
+            FollowState state,
+            FollowState.@Nullable Sending last,
+            LogFolder folder,
+            Consumer<String> notes)
             throws IOException {
         this.stream = stream;
         this.state = state;

@@ -118,7 +118,9 @@ final class GrowingFile {
             Limit limit = Limit.upTo((end + unit - 1) / unit * unit, isWhole);
             LogLines read = LogLines.read(file, first, limit, begunLine(seen, file, first));
             lines = read.lines();
-            behind = isWhole ? read.to() : Place.at(file, read.to().start(), end, read.to().encoding());
+            behind = isWhole
+                    ? read.to()
+                    : Place.at(file, read.to().start(), end, read.to().encoding());
         }
         if (!Objects.equals(look().current(), seen.current())) {
             throw new NoSuchFileException(folder.path().toString());
@@ -178,9 +180,13 @@ final class GrowingFile {
         LogLines read = LogLines.read(file, source.place(), limit, begunLine(seen, file, source.place()));
         Whereabouts after = look();
         Source still = source(after);
-        boolean agrees = source.equals(still) || (still == null && limit.unended() && file.equals(fileOfCurrent(after)));
+        boolean agrees =
+                source.equals(still) || (still == null && limit.unended() && file.equals(fileOfCurrent(after)));
         if (read.isEmpty() || !agrees || !read.to().isIn(file) || !startsAsRead(file, read)) {
             return null;
+        }
+        if (source.place().offset() == 0) {
+            notes.passedOver(after);
         }
         learn(after);
         notes.reading(file, after.listing(), source.place());
@@ -189,7 +195,8 @@ final class GrowingFile {
             waitingSinceNs = limit.unended() ? waitingSinceNs : Long.MAX_VALUE;
         } else {
             List<Place> earlier = new ArrayList<>(progress.earlier());
-            earlier.replaceAll(left -> left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
+            earlier.replaceAll(left ->
+                    left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
             progress = new Progress(progress.current(), earlier, progress.strangers(), progress.sinceUs());
         }
         return read;
@@ -233,7 +240,7 @@ final class GrowingFile {
         Place place = Place.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
         Progress first = new Progress(place, List.of(), List.of(), sinceUs);
         if (live != null) {
-            live.channel(); // A log that can't be read at the start is an error.
+            var unused = live.channel(); // A log that can't be read at the start is an error.
         }
         return new Progress(place, List.of(), new Whereabouts(first, listing).strangers(true), sinceUs);
     }
@@ -276,7 +283,7 @@ final class GrowingFile {
     /** Goes to the beginning of the next file. False if the files have changed meanwhile. */
     private boolean leave(Whereabouts seen, List<LogFile> later) throws IOException {
         LogFile next = later.get(0);
-        next.channel();
+        var unused = next.channel(); // While it is open, no other file can get its number.
         Whereabouts after = look();
         if (source(after) != null
                 || !Objects.equals(after.current(), seen.current())

@@ -48,7 +48,7 @@ final class GzipLogFile extends LogFile {
 
     @Override
     boolean isDamaged() throws IOException {
-        survey();
+        var unused = survey();
         return damaged;
     }
 
@@ -88,13 +88,14 @@ final class GzipLogFile extends LogFile {
         byte[] bytes = new byte[(int) (end - offset)];
         long from = Math.max(offset, known.start());
         if (from < end) {
-            System.arraycopy(known.head(), (int) (from - known.start()), bytes, (int) (from - offset), (int) (end - from));
+            System.arraycopy(
+                    known.head(), (int) (from - known.start()), bytes, (int) (from - offset), (int) (end - from));
         }
         return bytes;
     }
 
     private Survey survey() throws IOException {
-        channel(); // counts as a use
+        var unused = channel(); // counts as a use
         if (survey == null) {
             long start = -1;
             long size = 0;
@@ -109,7 +110,7 @@ final class GzipLogFile extends LogFile {
                 size += block.length;
             }
             survey = new Survey(size, start < 0 ? size : start, head);
-            mark(size); // while the window is there
+            var unusedMark = mark(size); // while the window is there
         }
         return survey;
     }

@@ -97,10 +97,11 @@ class LogFolder implements Closeable {
         List<Entry> opaque = new ArrayList<>();
         Map<Path, Entry> byPath = entries.stream().collect(Collectors.toMap(Entry::path, e -> e, (a, b) -> a));
         for (Entry entry : entries) {
+            if (files.containsKey(entry.inode()) || isBeingCompressed(entry, byPath)) {
+                continue;
+            }
             if (entry.path().equals(path)) {
                 live = take(entry, before, kept);
-            } else if (files.containsKey(entry.inode()) || isBeingCompressed(entry, byPath)) {
-                continue;
             } else if (LogNames.isOpaque(entry.path().toString()) || !Files.isReadable(entry.path())) {
                 opaque.add(entry);
             } else if (entry.size() > 0) {
@@ -119,7 +120,8 @@ class LogFolder implements Closeable {
     }
 
     private LogFile take(Entry entry, Map<Long, LogFile> before, @Nullable LogFile kept) {
-        boolean gzip = !entry.path().equals(path) && LogNames.isGzip(entry.path().toString());
+        boolean gzip =
+                !entry.path().equals(path) && LogNames.isGzip(entry.path().toString());
         LogFile file = before.get(entry.inode());
         if (file == null || !(file.isInUse() || file.equals(kept))) {
             file = gzip ? new GzipLogFile(entry) : new LogFile(entry);

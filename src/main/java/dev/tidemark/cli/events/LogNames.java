@@ -34,8 +34,7 @@ final class LogNames {
 
     /** True for app.log.1, app.log.old, app-2.log and the like, also compressed. Such a file is read if it holds the place. */
     boolean mayBeRotated(String name) {
-        return !name.endsWith(".tidemark")
-                && (possible.matcher(unpacked(name)).matches() || name.equals(log + GZIP));
+        return !name.endsWith(".tidemark") && (possible.matcher(unpacked(name)).matches() || name.equals(log + GZIP));
     }
 
     /** True for app.log.1 and app.log-20261224: names that no other program's log has. */
@@ -59,7 +58,8 @@ final class LogNames {
     }
 
     private static String form(String name) {
-        return DIGITS.matcher(unpacked(name)).replaceAll(digits -> digits.group().length() < 6 ? "/number" : "/date");
+        return DIGITS.matcher(unpacked(name))
+                .replaceAll(digits -> digits.group().length() < 6 ? "/number" : "/date");
     }
 
     static String unpacked(String name) {

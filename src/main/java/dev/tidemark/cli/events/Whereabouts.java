@@ -40,7 +40,9 @@ final class Whereabouts {
         for (LogFile file : listing.rotated()) {
             if (isStranger(file)) {
                 strangers.add(file);
-            } else if (file.modifiedUs() >= progress.sinceUs() || file.inode() == place.inode() || isOldProof(place, file)) {
+            } else if (file.modifiedUs() >= progress.sinceUs()
+                    || file.inode() == place.inode()
+                    || isOldProof(place, file)) {
                 recent.add(file);
             }
         }
@@ -95,7 +97,9 @@ final class Whereabouts {
 
     private void findEarlier(Proof proof) throws IOException {
         for (int i = 0; i < progress.earlier().size(); i++) {
-            LogFile file = earlier.containsKey(i) ? null : first(rest, progress.earlier().get(i), proof);
+            LogFile file = earlier.containsKey(i)
+                    ? null
+                    : first(rest, progress.earlier().get(i), proof);
             if (file != null) {
                 earlier.put(i, file);
                 rest.remove(file);
@@ -107,10 +111,14 @@ final class Whereabouts {
         LogFile live = listing.live();
         boolean inLive = live != null && place.isIn(live);
         boolean stayed = inLive && live != null && live.inode() == place.inode();
+        // At a file's beginning no bytes tell app-20261224.log from a neighbour.
+        boolean mayBeDated =
+                place.offset() > 0 || (!stayed && progress.earlier().isEmpty());
         List<LogFile> usual = rest.stream()
-                .filter(file -> isOfKnownKind(file) || listing.isDated(file))
+                .filter(file -> isOfKnownKind(file) || (mayBeDated && listing.isDated(file)))
                 .toList();
-        LogFile file = first(usual, place, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
+        LogFile file =
+                first(usual, place, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
         if (stayed && file == null) {
             copy = first(usual, place, Place::isIn);
             return live;
@@ -193,7 +201,9 @@ final class Whereabouts {
 
     /** True for a copy of the current file's beginning after which no truncation came. */
     private boolean isOlderCopy(LogFile file) throws IOException {
-        return current != null && file.modifiedUs() < current.modifiedUs() && file.end().isIn(current);
+        return current != null
+                && file.modifiedUs() < current.modifiedUs()
+                && file.end().isIn(current);
     }
 
     // ---- strangers
@@ -233,7 +243,9 @@ final class Whereabouts {
         for (LogFile file : newest) {
             if (strangers.contains(file)
                     || file.modifiedUs() < progress.sinceUs()
-                    || !(isFirst ? listing.isCopyOfLive(file) : progress.current().fits(file))) {
+                    || !(isFirst
+                            ? listing.isCopyOfLive(file)
+                            : progress.current().fits(file))) {
                 Place end = endOf(file);
                 // A file of only NULs may be the beginning of a copy.
                 if (end.start() < end.offset()) {

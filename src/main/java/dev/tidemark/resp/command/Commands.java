@@ -109,16 +109,28 @@ public final class Commands {
 
     private void serverCommands(CommandPorts ports) {
         String group = "server";
-        add(Command.of("time", 1, group, "Returns the server's time.", Keys.NONE, now(answer -> ServerCommands.time(answer, ports.clock()))));
+        add(Command.of(
+                "time",
+                1,
+                group,
+                "Returns the server's time.",
+                Keys.NONE,
+                now(answer -> ServerCommands.time(answer, ports.clock()))));
         add(Command.of("config", -2, group, "Commands about parameters.", Keys.NONE, Commands::noPart)
-                .with("get", -3, "Returns the parameters whose names match.", Keys.NONE, now(ServerCommands::parameters)));
+                .with(
+                        "get",
+                        -3,
+                        "Returns the parameters whose names match.",
+                        Keys.NONE,
+                        now(ServerCommands::parameters)));
     }
 
     private void transactionCommands() {
         String group = "transactions";
         add(Command.of("multi", 1, group, "Begins to queue commands.", Keys.NONE, now(TransactionCommands::begin)));
         add(Command.of("exec", 1, group, "Runs the queued commands.", Keys.NONE, TransactionCommands::execute));
-        add(Command.of("discard", 1, group, "Drops the queued commands.", Keys.NONE, now(TransactionCommands::discard)));
+        add(Command.of(
+                "discard", 1, group, "Drops the queued commands.", Keys.NONE, now(TransactionCommands::discard)));
     }
 
     private static void addHelp(Command command) {
@@ -126,7 +138,8 @@ public final class Commands {
             answer.out.array(1 + 2L * command.parts().size());
             answer.out.word(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> ...]. Subcommands are:");
             command.parts()
-                    .forEach((name, part) -> answer.out.word(name.toUpperCase(Locale.ROOT)).word("    " + part.summary()));
+                    .forEach((name, part) ->
+                            answer.out.word(name.toUpperCase(Locale.ROOT)).word("    " + part.summary()));
         }));
     }
 

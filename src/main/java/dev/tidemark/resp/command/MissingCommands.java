@@ -7,8 +7,7 @@ final class MissingCommands {
     static final String NO_GROUPS =
             "Tidemark has no consumer groups; read with XREAD, and keep the id of the last entry that is done";
 
-    private static final Set<String> GROUPS =
-            words("xreadgroup xgroup xack xackdel xpending xclaim xautoclaim");
+    private static final Set<String> GROUPS = words("xreadgroup xgroup xack xackdel xpending xclaim xautoclaim");
     private static final Set<String> WRITES = words(
             "xadd xdel xdelex xtrim xsetid set setex setnx mset append incr incrby decr decrby del unlink rename expire"
                     + " pexpire persist hset hmset hdel lpush rpush sadd zadd publish spublish flushdb flushall");

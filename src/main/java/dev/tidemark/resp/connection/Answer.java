@@ -107,11 +107,13 @@ public final class Answer {
             return;
         }
         Answer part = new Answer(connection, client, requests.next(), this);
-        connection.run(part).onComplete(result -> connection.here(this, () -> {
-            if (connection.finish(part, result)) {
-                connection.whenWritable(() -> guard(done, () -> runNext(requests, done)));
-            }
-        }));
+        connection
+                .run(part)
+                .onComplete(result -> connection.here(this, () -> {
+                    if (connection.finish(part, result)) {
+                        connection.whenWritable(() -> guard(done, () -> runNext(requests, done)));
+                    }
+                }));
     }
 
     private static void guard(Promise<?> whole, Runnable step) {

@@ -95,7 +95,7 @@ final class FollowSimulation implements Simulation {
             log.writeNeighbour(name);
         }
         follow();
-        if ("app-%d.log".equals(kind.form())) {
+        if (kind.form() != null && kind.form().endsWith(".log")) {
             // Only a line that was read tells such a file from a neighbour.
             trace.add(log.write());
             while (follow()) {
@@ -201,7 +201,11 @@ final class FollowSimulation implements Simulation {
         missing.removeAll(numbers);
         assertEquals(List.of(), missing, "missing");
         assertEquals(numbers.stream().sorted().toList(), numbers, "out of order");
-        assertEquals(List.of(), trace.stream().filter(note -> note.contains("breaks off") || note.contains("no end")).toList());
+        assertEquals(
+                List.of(),
+                trace.stream()
+                        .filter(note -> note.contains("breaks off") || note.contains("no end"))
+                        .toList());
     }
 
     private final class Producer implements Follower.Requests {
@@ -231,7 +235,10 @@ final class FollowSimulation implements Simulation {
                         .map(line -> new String(line, StandardCharsets.UTF_8))
                         .toList();
                 stored.addAll(texts);
-                trace.add("stored " + texts.stream().map(text -> text.replaceAll("line | x*$", "")).toList());
+                trace.add("stored "
+                        + texts.stream()
+                                .map(text -> text.replaceAll("line | x*$", ""))
+                                .toList());
             }
             mayBeKilled();
         }

@@ -23,7 +23,13 @@ class FollowSimulationTest {
         assertFound(
                 "a forgotten request",
                 "missing",
-                last -> new Sending(last.stream(), last.producer(), last.seq(), last.from(), last.from().offset(), last.progress()));
+                last -> new Sending(
+                        last.stream(),
+                        last.producer(),
+                        last.seq(),
+                        last.from(),
+                        last.from().offset(),
+                        last.progress()));
     }
 
     @Test
@@ -31,26 +37,37 @@ class FollowSimulationTest {
         assertFound(
                 "another number",
                 "twice",
-                last -> new Sending(last.stream(), last.producer(), last.seq() + 1, last.from(), last.end(), last.progress()));
+                last -> new Sending(
+                        last.stream(), last.producer(), last.seq() + 1, last.from(), last.end(), last.progress()));
     }
 
     @Test
     void aFollowerThatForgetsItsNeighboursIsFound() {
         assertFoundInProgress(
-                "forgotten neighbours", "foreign", was -> new Progress(was.current(), was.earlier(), List.of(), was.sinceUs()));
+                "forgotten neighbours",
+                "foreign",
+                was -> new Progress(was.current(), was.earlier(), List.of(), was.sinceUs()));
     }
 
     @Test
     void aFollowerThatForgetsTheFilesItHasLeftIsFound() {
         assertFoundInProgress(
-                "forgotten files", "twice", was -> new Progress(was.current(), List.of(), was.strangers(), was.sinceUs()));
+                "forgotten files",
+                "twice",
+                was -> new Progress(was.current(), List.of(), was.strangers(), was.sinceUs()));
     }
 
     private void assertFoundInProgress(String bug, String symptom, UnaryOperator<Progress> change) {
         assertFound(
                 bug,
                 symptom,
-                last -> new Sending(last.stream(), last.producer(), last.seq(), last.from(), last.end(), change.apply(last.progress())));
+                last -> new Sending(
+                        last.stream(),
+                        last.producer(),
+                        last.seq(),
+                        last.from(),
+                        last.end(),
+                        change.apply(last.progress())));
     }
 
     private void assertFound(String bug, String symptom, UnaryOperator<Sending> restart) {

@@ -102,7 +102,9 @@ class GrowingFileTest {
     }
 
     private static String text(List<byte[]> lines) {
-        return lines.stream().map(line -> new String(line, StandardCharsets.UTF_8)).collect(Collectors.joining(" "));
+        return lines.stream()
+                .map(line -> new String(line, StandardCharsets.UTF_8))
+                .collect(Collectors.joining(" "));
     }
 
     private void compress(String name) throws IOException {
@@ -114,7 +116,8 @@ class GrowingFileTest {
 
     /** Opens the file with a place that has no head and no other progress, as release 0.1.0 keeps it. */
     private String resumeBarePlace(Place place, long end) throws IOException {
-        Place bare = new Place(place.inode(), place.offset(), place.mark(), place.modifiedUs(), 0, "", TextEncoding.UTF_8);
+        Place bare =
+                new Place(place.inode(), place.offset(), place.mark(), place.modifiedUs(), 0, "", TextEncoding.UTF_8);
         open(Progress.of(bare));
         return text(file.again(bare, end));
     }
@@ -321,7 +324,8 @@ class GrowingFileTest {
     void aLargeGzipFileIsReadAsFarAsItGoesAndWhatIsUnreadableIsNamed() throws IOException {
         write(log, "0\n");
         assertEquals("0", rest());
-        List<String> lines = IntStream.range(0, 300).mapToObj(n -> n + "x".repeat(n * 11)).toList();
+        List<String> lines =
+                IntStream.range(0, 300).mapToObj(n -> n + "x".repeat(n * 11)).toList();
         write(log, String.join("\n", lines) + "\n");
         rename("app.log.2");
         compress("app.log.2");

@@ -144,7 +144,8 @@ final class RotatedLog {
                 return "renamed to " + rotated.get(index).getFileName();
             });
         }
-        Path to = log.resolveSibling(kind.form() == null ? "app.log.1" : kind.form().formatted(rotations));
+        Path to = log.resolveSibling(
+                kind.form() == null ? "app.log.1" : kind.form().formatted(rotations));
         if (kind.copies()) {
             planCopy(to);
         } else {
