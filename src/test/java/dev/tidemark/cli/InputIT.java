@@ -217,6 +217,9 @@ class InputIT {
                     "--split",
                     run(1, "", "append", file("[" + "1,".repeat(600_000) + "1]"))
                             .err());
+            assertSays(
+                    "looks like CSV",
+                    run(1, "at,n\n1,2\n", "import", "--by-time").err());
             assertSays("looks like CSV", run(0, "a,b\n1,2\n", "append").err());
             assertEquals("", run(0, "[INFO] up, 1\n[INFO] down, 2\n", "append").err());
         }

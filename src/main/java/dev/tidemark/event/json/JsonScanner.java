@@ -2,7 +2,10 @@ package dev.tidemark.event.json;
 
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.ByteScan;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Checks JSON text (RFC 8259) in place and builds nothing, so values keep their bytes. Strict: UTF-8 only, no byte order mark, no comments,
@@ -22,6 +25,13 @@ public final class JsonScanner {
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
     private static final byte[] FALSE = {'f', 'a', 'l', 's', 'e'};
     private static final byte[] NULL = {'n', 'u', 'l', 'l'};
+
+    private static final Map<List<String>, String> NOT_JSON = Map.of(
+            List.of("NaN", "Infinity", "-Infinity"), "JSON has no NaN or Infinity; write null",
+            List.of("//", "/*", "#"), "JSON has no comments",
+            List.of("```"), "remove the fence of Markdown",
+            List.of("'"), "JSON has only double quotes",
+            List.of("None", "True", "False"), "JSON has null, true and false");
 
     private final byte[] bytes;
 
@@ -243,7 +253,25 @@ public final class JsonScanner {
     }
 
     private MalformedBody expected(int at, int to, String what) {
-        return new MalformedBody(at, "expected " + what + ", not " + (at < to ? shown(at) : "the end"));
+        return new MalformedBody(
+                at, "expected " + what + ", not " + (at < to ? shown(at) + likelyCause(at, to) : "the end"));
+    }
+
+    /** Names what other languages allow at this place, and JSON doesn't. */
+    private String likelyCause(int at, int to) {
+        String next = new String(bytes, at, Math.min(to - at, 9), StandardCharsets.ISO_8859_1);
+        int before = at - 1;
+        while (before >= 0 && isSpace(bytes[before])) {
+            before--;
+        }
+        if ((bytes[at] == ']' || bytes[at] == '}') && before >= 0 && bytes[before] == ',') {
+            return ": JSON has no comma after the last member or element";
+        }
+        return NOT_JSON.entrySet().stream()
+                .filter(cause -> cause.getKey().stream().anyMatch(next::startsWith))
+                .map(cause -> ": " + cause.getValue())
+                .findAny()
+                .orElse("");
     }
 
     private String shown(int at) {

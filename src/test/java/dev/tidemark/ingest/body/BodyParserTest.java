@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -277,6 +278,21 @@ class BodyParserTest {
             whole.writeBytes(part);
         }
         return whole.toByteArray();
+    }
+
+    @Test
+    void namesWhatOtherLanguagesAllowAndJsonDoesNot() {
+        Map.of(
+                        "{\"a\":NaN}", "no NaN",
+                        "[-Infinity]", "no NaN",
+                        "{\"a\":1, }", "no comma after",
+                        "// a note", "no comments",
+                        "{'a':1}", "double quotes",
+                        "[None]", "null, true and false")
+                .forEach((line, cause) -> {
+                    String detail = refusal(NDJSON, line).detail();
+                    assertTrue(detail.contains(cause), detail);
+                });
     }
 
     @Test
