@@ -1,7 +1,7 @@
 package dev.tidemark.access;
 
+import dev.tidemark.event.text.WholeText;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -49,22 +49,25 @@ public final class ChangedText {
      * @param kept says what stays in force after a failure
      */
     public static ChangedText ofFile(String setting, @Nullable Path file, String kept) {
-        return new ChangedText(setting + ": " + file, kept, () -> file == null ? null : read(file));
+        return new ChangedText(
+                setting + ": " + file,
+                kept,
+                () -> file == null ? null : read(file).text());
     }
 
     /** Reads a file. The message of a failure is the reason, without the file's name. */
-    static String read(Path file) throws IOException {
+    static WholeText read(Path file) throws IOException {
         try {
             if (Files.size(file) > (long) FILE_MIB_MAX << 20) {
                 throw new IOException("it is too large; allowed are " + FILE_MIB_MAX + " MiB");
             }
-            return Files.readString(file);
+            return WholeText.of(Files.readAllBytes(file));
         } catch (NoSuchFileException e) {
             throw new IOException("there is no such file", e);
         } catch (AccessDeniedException e) {
             throw new IOException("permission denied", e);
-        } catch (CharacterCodingException e) {
-            throw new IOException("it isn't valid UTF-8", e);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("it " + e.getMessage(), e);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.access;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -15,19 +16,20 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * The tokens of a file, one entry each:
@@ -36,7 +38,7 @@ import org.yaml.snakeyaml.error.YAMLException;
  * dashboard: {sha256: "9f86…", read: ["orders/"], expires: "2027-03-01T00:00:00Z"}
  * </pre>
  *
- * An entry begins at the start of a line, and is read by itself. So a bad one is left out, and locks nobody else out. Only hashes of tokens
+ * A bad entry is left out, and locks nobody else out. Only hashes of tokens
  * are kept. A token is found by its hash, so the time that this takes says nothing about other tokens.
  */
 final class Tokens {
@@ -45,13 +47,12 @@ final class Tokens {
     static final long NEVER = Units.NONE;
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-    private static final Pattern FIRST_LINE = Pattern.compile("([^\\s#:]++)[ \t]*+:");
-    private static final Pattern NO_CONTENT = Pattern.compile("\\uFEFF?(?:#|---|\\.\\.\\.|\\{}|$)");
-    private static final Pattern BEHIND_LINE = Pattern.compile("(?<=\n)|(?<=\r)(?!\n)");
-    private static final List<String> FIELDS = List.of("sha256", "read", "write", "admin", "metrics", "expires");
+    static final List<String> FIELDS = List.of("sha256", "read", "write", "admin", "metrics", "expires");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
     private static final String PREFIX = "tdm_";
 
+    private static final String MERGE = "<<";
+    private static final int MERGES_MAX = 8;
     private static final int RANDOM_BYTES = 32;
 
     /**
@@ -99,53 +100,6 @@ final class Tokens {
 
     // ---- the file
 
-    /** The place of an entry in the text of a file, from its name to the end of its last indented line. */
-    private record Span(String name, int from, int to) {}
-
-    private static List<Span> spans(String file) {
-        List<Span> spans = new ArrayList<>();
-        Span open = null;
-        int end = 0;
-        for (String line : BEHIND_LINE.split(file, -1)) {
-            end += line.length();
-            if (line.isBlank() || line.stripLeading().startsWith("#")) {
-                continue;
-            }
-            Matcher first = FIRST_LINE.matcher(line);
-            if (first.lookingAt()) {
-                open = new Span(first.group(1), end - line.length(), end);
-                spans.add(open);
-            } else if (open != null && Character.isWhitespace(line.charAt(0))) {
-                spans.set(spans.size() - 1, new Span(open.name, open.from, end));
-            } else {
-                open = null;
-            }
-        }
-        return spans;
-    }
-
-    /** The entries of a file as they are written, by name. */
-    static Map<String, String> entries(String file) {
-        return spans(file).stream()
-                .collect(Collectors.groupingBy(
-                        Span::name,
-                        LinkedHashMap::new,
-                        Collectors.mapping(span -> file.substring(span.from, span.to), Collectors.joining("\n"))));
-    }
-
-    /** The text of a file without the entries of that name. */
-    static String without(String file, String name) {
-        StringBuilder rest = new StringBuilder();
-        int kept = 0;
-        for (Span span : spans(file)) {
-            if (span.name.equals(name)) {
-                rest.append(file, kept, span.from);
-                kept = span.to;
-            }
-        }
-        return rest.append(file, kept, file.length()).toString();
-    }
-
     /** The good entries of a file. The log names the others. */
     static List<Entry> parse(String file) {
         return parse(file, reason -> LOG.error("{}", reason));
@@ -153,92 +107,117 @@ final class Tokens {
 
     /** The good entries of a file. {@code leftOut} gets a sentence for each other one. */
     static List<Entry> parse(String file, Consumer<String> leftOut) {
-        List<String> lines = file.lines().toList();
-        IntStream.range(0, lines.size())
-                .filter(i -> isStray(lines.get(i)))
+        TokensText text = new TokensText(file);
+        text.strayLines().stream()
                 .findFirst()
-                .ifPresent(i -> leftOut.accept("auth.tokens_file: line " + (i + 1)
+                .ifPresent(line -> leftOut.accept("auth.tokens_file: line " + line
                         + " is left out: an entry has the form NAME: {sha256: …, read: […]}"));
         List<Entry> good = new ArrayList<>();
-        entries(file).forEach((name, text) -> {
-            try {
-                good.add(parse(name, text));
-            } catch (IllegalArgumentException e) {
-                leftOut.accept("auth.tokens_file: token '" + Problem.quote(name) + "' is left out: " + e.getMessage());
-            }
-        });
+        text.spans().stream()
+                .collect(Collectors.groupingBy(TokensText.Span::name, LinkedHashMap::new, Collectors.toList()))
+                .forEach((name, spans) -> {
+                    try {
+                        good.add(parse(spans));
+                    } catch (IllegalArgumentException e) {
+                        leftOut.accept(
+                                "auth.tokens_file: token '" + Problem.quote(name) + "' is left out: " + e.getMessage());
+                    }
+                });
         return good;
     }
 
-    /** True for a line that is no entry, no part of one, and no comment or empty document of YAML. */
-    private static boolean isStray(String line) {
-        return !line.isBlank()
-                && !Character.isWhitespace(line.charAt(0))
-                && !FIRST_LINE.matcher(line).lookingAt()
-                && !NO_CONTENT.matcher(line).lookingAt();
-    }
-
-    /** @throws IllegalArgumentException saying what is wrong */
-    static Entry parse(String name, String text) {
-        Object value;
-        try {
-            LoaderOptions options = new LoaderOptions();
-            options.setAllowDuplicateKeys(false);
-            Map<?, ?> entry = new Yaml(new SafeConstructor(options)).load(text);
-            value = entry.values().iterator().next();
-        } catch (YAMLException | ClassCastException e) {
-            throw new IllegalArgumentException("isn't YAML of the form NAME: {sha256: …, read: […]}", e);
+    /** @throws IllegalArgumentException saying what is wrong with the entries of one name */
+    private static Entry parse(List<TokensText.Span> spans) {
+        TokensText.Span span = spans.get(0);
+        if (spans.size() > 1) {
+            throw new IllegalArgumentException("its name is there " + spans.size() + " times; allowed is once");
         }
-        if (!(value instanceof Map<?, ?> fields)) {
+        if (span.value() == null) {
+            throw new IllegalArgumentException("isn't YAML of the form NAME: {sha256: …, read: […]}: " + span.fault());
+        }
+        if (!(span.value() instanceof MappingNode written)) {
             throw new IllegalArgumentException("has no fields; allowed are " + String.join(", ", FIELDS));
         }
-        for (Object field : fields.keySet()) {
-            if (!FIELDS.contains(plain(field))) {
-                throw new IllegalArgumentException(
-                        "'" + Problem.quote(plain(field)) + "' is unknown; allowed are " + String.join(", ", FIELDS));
-            }
-        }
-        String hash = plain(fields.get("sha256"));
+        Map<String, Node> fields = fields(written, MERGES_MAX);
+        String hash = plain(fields.get("sha256")).toLowerCase(Locale.ROOT);
         if (!hash.matches("[0-9a-f]{64}")) {
             throw new IllegalArgumentException("sha256 must be 64 hexadecimal digits in quotes");
         }
         Rights rights = new Rights(
                 prefixes(fields, "read"), prefixes(fields, "write"), flag(fields, "admin"), flag(fields, "metrics"));
-        return new Entry(name, hash, rights, expires(fields.get("expires")));
+        return new Entry(span.name(), hash, rights, expires(fields.get("expires")));
     }
 
-    private static List<String> prefixes(Map<?, ?> fields, String field) {
-        Object value = fields.get(field);
-        if (value == null) {
+    /** The fields of an entry, with those that {@code <<: *other} takes from another one. */
+    private static Map<String, Node> fields(MappingNode entry, int mergesLeft) {
+        Map<String, Node> own = new HashMap<>();
+        for (NodeTuple field : entry.getValue()) {
+            String name = plain(field.getKeyNode());
+            if (!FIELDS.contains(name) && !name.equals(MERGE)) {
+                throw new IllegalArgumentException(
+                        "'" + Problem.quote(name) + "' is unknown; allowed are " + String.join(", ", FIELDS));
+            }
+            if (own.put(name, field.getValueNode()) != null) {
+                throw new IllegalArgumentException(name + " is there twice; allowed is once");
+            }
+        }
+        Node merged = own.remove(MERGE);
+        if (merged instanceof MappingNode other && mergesLeft > 0) {
+            fields(other, mergesLeft - 1).forEach(own::putIfAbsent);
+        } else if (merged != null) {
+            throw new IllegalArgumentException(
+                    MERGE + " must name one other entry, through at most " + MERGES_MAX + " steps");
+        }
+        return own;
+    }
+
+    private static boolean isAbsent(@Nullable Node value) {
+        return value == null || value.getTag().equals(Tag.NULL);
+    }
+
+    private static List<String> prefixes(Map<String, Node> fields, String field) {
+        Node value = fields.get(field);
+        if (isAbsent(value)) {
             return List.of();
         }
-        if (!(value instanceof List<?> list)) {
+        // An empty item mustn't become "", which means all streams.
+        if (!(value instanceof SequenceNode list)
+                || list.getValue().stream().anyMatch(item -> isAbsent(item) || !(item instanceof ScalarNode))) {
             throw new IllegalArgumentException(field + " must be a list of prefixes, such as [\"orders/\"]");
         }
-        return list.stream().map(Tokens::plain).toList();
+        return list.getValue().stream().map(Tokens::plain).toList();
     }
 
-    /** A value as text. Lists and maps aren't spelled out, because with aliases they can contain themselves. */
-    private static String plain(@Nullable Object value) {
-        return value instanceof Collection || value instanceof Map ? "[…]" : String.valueOf(value);
+    /** A value as it is written, so that the prefix 010 isn't the number 8. Lists and maps aren't spelled out. */
+    private static String plain(@Nullable Node value) {
+        return value instanceof ScalarNode scalar ? scalar.getValue() : "[…]";
     }
 
-    private static boolean flag(Map<?, ?> fields, String field) {
-        Object value = fields.get(field);
-        if (value != null && !(value instanceof Boolean)) {
+    private static boolean flag(Map<String, Node> fields, String field) {
+        Node value = fields.get(field);
+        if (value != null && !isAbsent(value) && !value.getTag().equals(Tag.BOOL)) {
             throw new IllegalArgumentException(field + " must be true or false");
         }
-        return Boolean.TRUE.equals(value);
+        return plain(value).matches("(?i)true|yes|on");
     }
 
-    private static long expires(@Nullable Object value) {
-        if (value == null) {
+    private static long expires(@Nullable Node value) {
+        if (isAbsent(value)) {
             return NEVER;
         }
+        String doubt = TimeText.doubt(plain(value));
+        if (doubt != null) {
+            throw new IllegalArgumentException("expires: " + doubt);
+        }
         try {
-            return Instant.parse(plain(value)).toEpochMilli();
+            // Only this parser reads a year behind 9999, which `token create --expires` may write.
+            return plain(value).startsWith("+")
+                    ? Instant.parse(plain(value)).toEpochMilli()
+                    : TimeText.parse(plain(value));
+        } catch (Problem e) {
+            throw new IllegalArgumentException("expires: " + e.detail(), e);
         } catch (DateTimeParseException | ArithmeticException e) {
-            throw new IllegalArgumentException("expires must be a time in quotes, such as \"2027-03-01T00:00:00Z\"", e);
+            throw new IllegalArgumentException("expires must be a time, such as \"2027-03-01T00:00:00Z\"", e);
         }
     }
 

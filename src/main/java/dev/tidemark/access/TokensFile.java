@@ -1,11 +1,11 @@
 package dev.tidemark.access;
 
+import dev.tidemark.event.text.WholeText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -17,11 +17,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
  * Changes the file with the tokens, for the command line. The server needn't run, and notices the change if it does. Everything that people
- * wrote into the file stays, and so do its owner and mode.
+ * wrote into the file stays, and so do its encoding, owner and mode.
  */
 public final class TokensFile {
     private static final String HEAD = """
@@ -41,7 +42,16 @@ public final class TokensFile {
 
     /** All good tokens of the file; none if there is no file. */
     public List<Listed> list() {
-        return Tokens.parse(text()).stream()
+        return listed(Tokens.parse(text().text()));
+    }
+
+    /** All good tokens of the file. {@code leftOut} gets a sentence for each other entry. */
+    public List<Listed> list(Consumer<String> leftOut) {
+        return listed(Tokens.parse(text().text(), leftOut));
+    }
+
+    private static List<Listed> listed(List<Tokens.Entry> entries) {
+        return entries.stream()
                 .map(entry -> new Listed(entry.name(), entry.rights(), entry.expiresMs()))
                 .toList();
     }
@@ -60,27 +70,43 @@ public final class TokensFile {
         String token = Tokens.random(new SecureRandom());
         String entry = Tokens.written(new Tokens.Entry(name, Tokens.hash(token), rights, expiresMs));
         change(text -> {
-            if (Tokens.entries(text).containsKey(name)) {
+            TokensText before = new TokensText(text.isEmpty() ? HEAD : text);
+            if (before.has(name)) {
                 throw new IllegalArgumentException("there is a token '" + name + "' already; revoke it first");
             }
-            String before = text.isEmpty() ? HEAD : text.endsWith("\n") ? text : text + "\n";
-            return before + entry + "\n";
+            return checked(text, before.with(entry), name, true);
         });
         return token;
     }
 
-    /** Removes a token. False if there is none of that name. */
+    /**
+     * Removes a token. False if there is none of that name.
+     *
+     * @throws IllegalArgumentException if other entries need this one
+     */
     public boolean revoke(String name) {
-        if (!Tokens.entries(text()).containsKey(name)) {
+        if (!new TokensText(text().text()).has(name)) {
             return false;
         }
-        change(text -> Tokens.without(text, name));
+        change(text -> checked(text, new TokensText(text).without(name), name, false));
         return true;
     }
 
-    private String text() {
+    /** Refuses an edit that would change other tokens, or would miss its own. */
+    private static String checked(String before, String after, String name, boolean isThere) {
+        Set<Tokens.Entry> good = Set.copyOf(Tokens.parse(after, reason -> {}));
+        boolean othersStay = Tokens.parse(before, reason -> {}).stream()
+                .allMatch(entry -> entry.name().equals(name) || good.contains(entry));
+        if (!othersStay || good.stream().anyMatch(entry -> entry.name().equals(name)) != isThere) {
+            throw new IllegalArgumentException("nothing is changed, because '" + name + "' and other entries would"
+                    + " affect each other, as through an anchor of YAML; edit the file by hand");
+        }
+        return after;
+    }
+
+    private WholeText text() {
         try {
-            return Files.exists(file) ? ChangedText.read(file) : "";
+            return Files.exists(file) ? ChangedText.read(file) : WholeText.of(new byte[0]);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -95,23 +121,23 @@ public final class TokensFile {
         try (FileChannel channel =
                 FileChannel.open(lock, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), forOwner)) {
             FileLock unusedLock = channel.lock();
-            String text = change.apply(text());
+            WholeText before = text();
+            ByteBuffer bytes = ByteBuffer.wrap(before.encode(change.apply(before.text())));
             Files.deleteIfExists(fresh);
             try (FileChannel out = FileChannel.open(
                     fresh, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), forOwner)) {
-                ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
                 while (bytes.hasRemaining()) {
                     int unused = out.write(bytes);
                 }
                 out.force(true);
             }
             if (Files.exists(target)) {
-                PosixFileAttributes before = Files.readAttributes(target, PosixFileAttributes.class);
+                PosixFileAttributes old = Files.readAttributes(target, PosixFileAttributes.class);
                 PosixFileAttributeView view =
                         Files.getFileAttributeView(fresh, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-                view.setOwner(before.owner());
-                view.setGroup(before.group());
-                view.setPermissions(before.permissions());
+                view.setOwner(old.owner());
+                view.setGroup(old.group());
+                view.setPermissions(old.permissions());
             }
             Files.move(fresh, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {

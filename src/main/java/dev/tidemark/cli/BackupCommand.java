@@ -40,7 +40,11 @@ final class BackupCommand implements Callable<Integer> {
     @Mixin
     private ServerOptions server = new ServerOptions();
 
-    @Parameters(index = "0", paramLabel = "DIR", description = "Directory of the backup; made if it is missing.")
+    @Parameters(
+            index = "0",
+            paramLabel = "DIR",
+            description = "Directory of the backup; made if it is missing.",
+            converter = PathOption.class)
     private Path directory = Path.of("");
 
     private int failures;

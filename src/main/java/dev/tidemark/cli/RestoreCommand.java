@@ -38,7 +38,8 @@ final class RestoreCommand implements Callable<Integer> {
             names = "--data",
             required = true,
             paramLabel = "DIR",
-            description = "The new data directory, empty so far.")
+            description = "The new data directory, empty so far.",
+            converter = PathOption.class)
     private Path data = Path.of("");
 
     private int streams;

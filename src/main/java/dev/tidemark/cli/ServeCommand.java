@@ -18,7 +18,11 @@ import picocli.CommandLine.Option;
 /** {@code serve}: runs the server until it is stopped. The default when no command is named. */
 @Command(name = "serve", description = "Run the server (the default command).")
 final class ServeCommand implements Runnable {
-    @Option(names = "--config", paramLabel = "FILE", description = "Configuration; conf/tidemark.yaml shows every key.")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "Configuration; conf/tidemark.yaml shows every key.",
+            converter = PathOption.class)
     private @Nullable Path config;
 
     @Option(names = "--port", paramLabel = "N", description = "Port to listen on (http.port; default 8440).")

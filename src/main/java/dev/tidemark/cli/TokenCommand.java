@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -40,14 +41,16 @@ final class TokenCommand implements Runnable {
             names = "--config",
             scope = ScopeType.INHERIT,
             paramLabel = "FILE",
-            description = "The server's configuration, which names the file.")
+            description = "The server's configuration, which names the file.",
+            converter = PathOption.class)
     private @Nullable Path config;
 
     @Option(
             names = "--file",
             scope = ScopeType.INHERIT,
             paramLabel = "FILE",
-            description = "The file itself, if it isn't the one of the configuration.")
+            description = "The file itself, if it isn't the one of the configuration.",
+            converter = PathOption.class)
     private @Nullable Path file;
 
     TokenCommand(Terminal terminal) {
@@ -100,7 +103,8 @@ final class TokenCommand implements Runnable {
 
     @Command(description = "List the tokens with their rights.", mixinStandardHelpOptions = true)
     void list() {
-        for (TokensFile.Listed token : edit(TokensFile::list)) {
+        List<String> leftOut = new ArrayList<>();
+        for (TokensFile.Listed token : edit(tokens -> tokens.list(leftOut::add))) {
             Rights rights = token.rights();
             String expires =
                     token.expiresMs() == Long.MAX_VALUE ? "" : "  expires " + Instant.ofEpochMilli(token.expiresMs());
@@ -109,6 +113,10 @@ final class TokenCommand implements Runnable {
                     + (rights.write().isEmpty() ? "" : "  write " + names(rights.write())) + expires + "\n");
         }
         terminal.flush();
+        if (!leftOut.isEmpty()) {
+            leftOut.forEach(terminal::note);
+            throw CommandFailure.refused("the list isn't whole: a server refuses the tokens that are left out");
+        }
     }
 
     /** Beginnings of stream names; all names begin with nothing. */

@@ -53,7 +53,11 @@ final class VerifyCommand implements Callable<Integer> {
     @Mixin
     private ServerOptions server = new ServerOptions();
 
-    @Option(names = "--data", paramLabel = "DIR", description = "Data directory of a server that doesn't run.")
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "Data directory of a server that doesn't run.",
+            converter = PathOption.class)
     private @Nullable Path data;
 
     @Option(names = "--backup", paramLabel = "DIR", description = "Directory of a backup, or the tier.url of a server.")

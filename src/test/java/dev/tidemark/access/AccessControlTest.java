@@ -145,8 +145,9 @@ class AccessControlTest {
         access.look();
         assertTrue(access.caller(token).isKnown());
         assertEquals(
-                List.of("auth.tokens_file: " + file
-                        + " can't be used: it isn't valid UTF-8; the old tokens are still valid, also revoked ones"),
+                List.of(
+                        "auth.tokens_file: " + file
+                                + " can't be used: it isn't valid UTF-8 in line 1; save it as UTF-8; the old tokens are still valid, also revoked ones"),
                 access.warnings());
 
         Files.writeString(file, "b: {sha256: &self [[*self]]}\n" + "# left\n".repeat(20_000));

@@ -1,11 +1,16 @@
 package dev.tidemark.access;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,9 +89,80 @@ class TokensFileTest {
             int revoked = random.nextInt(3);
             assertEquals(
                     file.toString().replace(written.get(revoked), ""),
-                    Tokens.without(file.toString(), entries.get(revoked).name()),
+                    new TokensText(file.toString()).without(entries.get(revoked).name()),
                     "seed " + seed);
         }
+    }
+
+    /** Entries in each style of YAML, with any indentation, line end and encoding. */
+    @Test
+    void validYamlIsReadAndEditedHoweverItIsSaved() throws IOException {
+        Path file = dir.resolve("tokens.yaml");
+        TokensFile tokens = new TokensFile(file);
+        List<String> styles = List.of(
+                "NAME: {sha256: \"HASH\", read: [\"010\", \"😀\"], expires: \"2027-03-01T00:00:00Z\"}",
+                "NAME:\n  sha256: HASH # why\n  read:\n  - 010\n  - 😀\n  expires: 2027-03-01T00:00:00Z",
+                "'NAME' : {\n    read: [010, 😀],\n    sha256: 'HASH', expires: 2027-03-01 01:00:00+01\n  }");
+        for (int seed = 0; seed < 60; seed++) {
+            Random random = new Random(seed);
+            boolean inBraces = random.nextInt(4) == 0;
+            String indent = " ".repeat(random.nextInt(3));
+            StringBuilder text =
+                    new StringBuilder("# größe 😀\n" + (random.nextBoolean() ? "---\n" : "") + (inBraces ? "{\n" : ""));
+            List<String> names = new ArrayList<>(List.of("a", "read", "123"));
+            for (String name : names) {
+                String entry = styles.get(inBraces ? 0 : random.nextInt(3));
+                text.append(indent
+                        + entry.replace("NAME", name)
+                                .replace("HASH", Tokens.hash(name))
+                                .replace("\n", "\n" + indent));
+                text.append(inBraces ? ",\n" : "\n\n# kept\n");
+            }
+            String end = List.of("\n", "\r\n", "\r").get(random.nextInt(3));
+            Charset charset = List.of(UTF_8, UTF_16LE, UTF_16BE).get(random.nextInt(3));
+            String mark = charset.equals(UTF_8) && random.nextBoolean() ? "" : "\uFEFF";
+            byte[] saved =
+                    (mark + text + (inBraces ? "}\n" : "")).replace("\n", end).getBytes(charset);
+            Files.write(file, saved);
+            Rights rights = new Rights(List.of("010", "😀"), List.of(), false, false);
+            assertEquals(
+                    names.stream()
+                            .map(name -> new TokensFile.Listed(name, rights, 1_803_859_200_000L))
+                            .toList(),
+                    tokens.list(Assertions::fail),
+                    "seed " + seed);
+            tokens.create("new", RIGHTS, Tokens.NEVER);
+            assertEquals(4, tokens.list(Assertions::fail).size(), "seed " + seed);
+            assertTrue(tokens.revoke("new"));
+            assertArrayEquals(saved, Files.readAllBytes(file), "seed " + seed);
+            assertTrue(tokens.revoke(names.remove(random.nextInt(3))));
+            assertEquals(names, names(tokens), "seed " + seed);
+        }
+    }
+
+    @Test
+    void anEntryThatHasSlippedIsReadButAFieldThatHasSlippedSpoilsItsEntry() {
+        String a = "a:\n  sha256: " + Tokens.hash("a") + "\n";
+        String b = "b:\n  sha256: " + Tokens.hash("b") + "\n";
+        assertEquals(Tokens.parse(a + b), Tokens.parse(a + " " + b, Assertions::fail));
+        assertEquals(Tokens.parse(a + b), Tokens.parse(a + "\uFEFF" + b, Assertions::fail));
+        for (String indent : List.of("", " ", "   ", "\t")) {
+            List<String> leftOut = new ArrayList<>();
+            assertEquals(
+                    Tokens.parse(b), Tokens.parse(a + indent + "expires: 2020-01-01T00:00:00Z\n" + b, leftOut::add));
+            assertTrue(leftOut.get(0).contains("token 'a' is left out"), leftOut.toString());
+        }
+    }
+
+    @Test
+    void anEntryThatOthersReferToIsNotRevokedByBreakingThem() throws IOException {
+        String text =
+                "a: &a {sha256: " + Tokens.hash("a") + ", read: [x]}\nb: {<<: *a, sha256: " + Tokens.hash("b") + "}\n";
+        Path file = Files.writeString(dir.resolve("tokens.yaml"), text);
+        TokensFile tokens = new TokensFile(file);
+        assertEquals(List.of("x"), tokens.list().get(1).rights().read());
+        assertThrows(IllegalArgumentException.class, () -> tokens.revoke("a"));
+        assertEquals(text, Files.readString(file));
     }
 
     @ParameterizedTest
@@ -96,6 +173,9 @@ class TokensFileTest {
                 "bad: {",
                 "bad: [a, b]",
                 "bad: {sha256: 12}",
+                "bad: &x {sha256: \"HASH\", admin: true, <<: *x}",
+                "bad:\n  sha256: HASH\n  admin: true\n  read:\n  -",
+                "bad: {sha256: \"HASH\", admin: true, expires: 20270301}",
                 "bad: {sha256: \"HASH\", reed: [a]}",
                 "bad: {sha256: \"HASH\", read: a}",
                 "bad: {sha256: \"HASH\", admin: yes please}",

@@ -1,10 +1,8 @@
 package dev.tidemark.server.config;
 
+import dev.tidemark.event.text.WholeText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -65,14 +63,11 @@ final class ConfigurationFile {
             if (bytes.length > BYTES_MAX) {
                 throw wrong("is too large; allowed are " + (BYTES_MAX >> 20) + " MiB");
             }
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
+            return WholeText.of(bytes).text();
         } catch (NoSuchFileException e) {
             throw wrong("there is no such file");
-        } catch (CharacterCodingException e) {
-            throw wrong("isn't valid UTF-8");
+        } catch (IllegalArgumentException e) {
+            throw wrong(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw wrong("can't be read: " + e.getMessage());
         }

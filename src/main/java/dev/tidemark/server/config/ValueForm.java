@@ -5,7 +5,6 @@ import dev.tidemark.event.settings.Units;
 import java.math.BigDecimal;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
@@ -181,11 +180,7 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
             if (text.isBlank()) {
                 throw wrong(text, "isn't a path");
             }
-            try {
-                return Path.of(text);
-            } catch (InvalidPathException e) {
-                throw wrong(text, "isn't a path: " + e.getReason());
-            }
+            return PathText.parse(text);
         });
     }
 
