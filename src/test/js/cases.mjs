@@ -1,5 +1,6 @@
 // Cases for tidemark.js that run in Node.js and in a browser. Each gets the library, a stream's name, and options: `direct` for
-// the server, `lossy` for a proxy that drops some answers, and `mute` for one that drops all. A case throws if it fails.
+// the server, `lossy` for a proxy that drops some answers, `mute` for one that drops all, and `cutting` for one that cuts connections.
+// A case throws if it fails.
 
 function same(actual, expected) {
   if (JSON.stringify(actual) !== JSON.stringify(expected)) throw new Error(`${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`);
@@ -14,6 +15,18 @@ function signal() {
   let fire;
   const fired = new Promise(resolve => { fire = resolve; });
   return Object.assign(fired, { fire });
+}
+
+/** Resolves when a method is called the next time. */
+function nextCall(owner, name) {
+  const original = owner[name];
+  return new Promise(resolve => {
+    owner[name] = function (...all) {
+      owner[name] = original;
+      resolve();
+      return original.apply(this, all);
+    };
+  });
 }
 
 /** Follows a stream. `reaches(state)` resolves with the problem when that state has come. */
@@ -84,6 +97,29 @@ export async function theCursorWaitsForTheHandler({ appendAll, follow }, stream,
   same(first.seen, ['open', 'ended']);
 }
 
+export async function eachEventIsHandledOnceOverCutsAndRejections({ appendAll, follow }, stream, { direct, cutting }) {
+  await appendAll(stream, numbers(300), direct);
+  let seed = 1;
+  const oneIn = n => (seed = seed * 48_271 % 2_147_483_647) % n === 0;
+  const handled = [];
+  const all = signal();
+  let rejections = 0;
+  const handle = async event => {
+    if (oneIn(3)) await turn();
+    if (oneIn(40)) throw new Error(`rejection ${++rejections}`);
+    if (handled.push(event.data) === 300) all.fire();
+  };
+  let subscription;
+  const resume = after => {
+    const onState = state => state === 'ended' && resume(subscription.cursor);
+    subscription = follow(stream, handle, { ...cutting, after, awaitHandler: true, onState });
+  };
+  resume('earliest');
+  await all;
+  subscription.close();
+  same([handled, rejections > 0], [numbers(300), true]);
+}
+
 export async function withoutAwaitHandlerNothingWaits({ appendAll, follow }, stream, { direct }) {
   await appendAll(stream, numbers(3), direct);
   const moved = [];
@@ -98,14 +134,11 @@ export async function withoutAwaitHandlerNothingWaits({ appendAll, follow }, str
 
 export async function aSlowHandlerHoldsNoLargeBacklog({ appendAll, follow }, stream, { direct }) {
   await appendAll(stream, numbers(80).map(n => [n, 'x'.repeat(100_000)]), direct);
-  // Another follower has read everything before the slow handler goes on.
+  // The handler goes on only when the library has cut its connection.
+  const cut = nextCall(...globalThis.WebSocket ? [WebSocket.prototype, 'close'] : [AbortController.prototype, 'abort']);
   const got = [];
   const slow = watch(follow, stream, async event => {
-    if (event.data[0] === 0) {
-      const other = watch(follow, stream, () => {}, { ...direct, after: 'earliest' });
-      await other.reaches('live');
-      other.subscription.close();
-    }
+    await cut;
     got.push(event.data[0]);
   }, { ...direct, after: 'earliest', awaitHandler: true });
   await slow.reaches('live');
@@ -123,6 +156,12 @@ export async function onlyTheBadByteOfTextIsReplaced({ tail }, stream, { direct 
 }
 
 // ---- only in a browser
+
+export async function theConsoleReplacesOnlyTheBadByteToo(library, stream, { direct }) {
+  const { apart } = await import(`${direct.url}/console/message.js`);
+  const payloads = ['text/plain', 'image/png'].map(type => apart(JSON.stringify({ content_type: type, base64: 'Y2Fm6SE=' })).payload);
+  same(payloads, ['caf\ufffd!', 'Y2Fm6SE=']);
+}
 
 export async function aSeventhEventStreamGetsAnError({ append, follow, tail }, stream, { direct }) {
   await append(stream, 0, direct);

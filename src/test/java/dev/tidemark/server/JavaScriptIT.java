@@ -13,9 +13,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,10 +36,14 @@ class JavaScriptIT {
             "aFailureSaysWhetherEventsMayBeStored",
             "waitBeginsWithTheFirstEvent",
             "theCursorWaitsForTheHandler",
+            "eachEventIsHandledOnceOverCutsAndRejections",
             "withoutAwaitHandlerNothingWaits",
             "aSlowHandlerHoldsNoLargeBacklog",
             "onlyTheBadByteOfTextIsReplaced");
-    private static final List<String> IN_A_BROWSER = List.of("aBeaconIsStored", "aSeventhEventStreamGetsAnError");
+    private static final List<String> IN_A_BROWSER =
+            List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
+
+    private static FrontProxy cutting;
 
     @TempDir
     Path dir;
@@ -80,8 +86,16 @@ class JavaScriptIT {
         }
     }
 
+    @BeforeAll
+    static void startProxy() throws IOException {
+        cutting = new FrontProxy(SERVER::url);
+        Random random = new Random(1);
+        cutting.cutAfter(() -> random.nextInt(2_000, 12_000));
+    }
+
     @AfterAll
     static void close() throws IOException {
+        cutting.close();
         CHROMIUM.close();
     }
 
@@ -90,6 +104,7 @@ class JavaScriptIT {
             throws IOException {
         JsonObject servers = JsonObject.of(
                 "direct", JsonObject.of("url", SERVER.url()), "lossy", lossy.options(), "mute", mute.options());
+        servers.put("cutting", JsonObject.of("url", cutting.url()));
         return "import * as library from '" + library + "';\n" + Files.readString(Path.of("src/test/js/cases.mjs"))
                 + """
                 for (const run of %s) {
