@@ -2,6 +2,7 @@ package dev.tidemark.access;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.event.text.WholeText;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -105,8 +106,10 @@ final class Tokens {
         return parse(file, reason -> LOG.error("{}", reason));
     }
 
-    /** The good entries of a file. {@code leftOut} gets a sentence for each other one. */
-    static List<Entry> parse(String file, Consumer<String> leftOut) {
+    /** The good entries of a file. {@code told} gets a sentence for each other one. */
+    static List<Entry> parse(String file, Consumer<String> told) {
+        String pasted = WholeText.pasted(file);
+        Consumer<String> leftOut = reason -> told.accept(reason + pasted);
         TokensText text = new TokensText(file);
         text.strayLines().stream()
                 .findFirst()

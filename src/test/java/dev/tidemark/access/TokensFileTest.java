@@ -155,6 +155,15 @@ class TokensFileTest {
     }
 
     @Test
+    void whatCopyingFromAPageLeavesIsNamed() {
+        List<String> leftOut = new ArrayList<>();
+        Tokens.parse("# a\u00A0comment\na:\u00A0{sha256: x}\n", leftOut::add);
+        Tokens.parse("```yaml\n", leftOut::add);
+        assertTrue(leftOut.get(0).contains("line 2 has the invisible character U+00A0"), leftOut.toString());
+        assertTrue(leftOut.get(1).contains("line 1 is a fence of Markdown"), leftOut.toString());
+    }
+
+    @Test
     void anEntryThatOthersReferToIsNotRevokedByBreakingThem() throws IOException {
         String text =
                 "a: &a {sha256: " + Tokens.hash("a") + ", read: [x]}\nb: {<<: *a, sha256: " + Tokens.hash("b") + "}\n";

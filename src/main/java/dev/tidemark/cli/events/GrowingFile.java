@@ -272,8 +272,7 @@ final class GrowingFile {
             boolean isAmongLast = i >= progress.earlier().size() - EARLIER_MAX;
             if (file != null) {
                 earlier.add(left.in(file));
-            } else if (isAmongLast
-                    && seen.listing().rotated().stream().anyMatch(old -> old.modifiedUs() == left.modifiedUs())) {
+            } else if (isAmongLast && seen.listing().hasFileOf(left.modifiedUs())) {
                 earlier.add(left);
             }
         }

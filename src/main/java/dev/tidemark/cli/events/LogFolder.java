@@ -3,6 +3,8 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.events.LogFile.Entry;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.AccessMode;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
@@ -11,8 +13,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +35,7 @@ class LogFolder implements Closeable {
      * @param opaque those that can't be read, for want of the right or because of their compression
      * @param names names of the log: its own and those of its targets
      */
-    record Listing(@Nullable LogFile live, List<LogFile> rotated, List<Entry> opaque, List<LogNames> names) {
+    record Listing(@Nullable LogFile live, List<LogFile> rotated, Set<Entry> opaque, List<LogNames> names) {
         boolean isUsual(LogFile file) {
             return names.stream().anyMatch(name -> name.isUsual(file.name()));
         }
@@ -43,6 +47,12 @@ class LogFolder implements Closeable {
         /** True if the newest file begins with all of the file: that is a copy, and the truncation is still to come. */
         boolean isCopyOfLive(LogFile file) throws IOException {
             return live != null && file.end().isIn(live);
+        }
+
+        /** True if a rotated file was last changed at this time, which renaming and compressing keep. */
+        boolean hasFileOf(long modifiedUs) {
+            return rotated.stream().anyMatch(file -> file.modifiedUs() == modifiedUs)
+                    || opaque.stream().anyMatch(file -> file.modifiedUs() == modifiedUs);
         }
 
         boolean has(LogFile file) {
@@ -90,11 +100,16 @@ class LogFolder implements Closeable {
         if (!first.equals(inodes(entries))) {
             throw new NoSuchFileException(path.toString());
         }
+        Set<Entry> opaque = new LinkedHashSet<>();
+        for (Entry entry : entries) {
+            if (!entry.path().equals(path) && (LogNames.isOpaque(entry.path().toString()) || isDenied(entry))) {
+                opaque.add(entry);
+            }
+        }
         Map<Long, LogFile> before = files;
         files = new HashMap<>();
         LogFile live = null;
         List<LogFile> rotated = new ArrayList<>();
-        List<Entry> opaque = new ArrayList<>();
         Map<Path, Entry> byPath = entries.stream().collect(Collectors.toMap(Entry::path, e -> e, (a, b) -> a));
         for (Entry entry : entries) {
             if (files.containsKey(entry.inode()) || isBeingCompressed(entry, byPath)) {
@@ -102,9 +117,7 @@ class LogFolder implements Closeable {
             }
             if (entry.path().equals(path)) {
                 live = take(entry, before, kept);
-            } else if (LogNames.isOpaque(entry.path().toString()) || !Files.isReadable(entry.path())) {
-                opaque.add(entry);
-            } else if (entry.size() > 0) {
+            } else if (entry.size() > 0 && !opaque.contains(entry)) {
                 rotated.add(take(entry, before, kept));
             }
         }
@@ -131,6 +144,16 @@ class LogFolder implements Closeable {
         return file;
     }
 
+    /** @throws NoSuchFileException if the file was renamed or deleted since it was listed */
+    private static boolean isDenied(Entry entry) throws IOException {
+        try {
+            entry.path().getFileSystem().provider().checkAccess(entry.path(), AccessMode.READ);
+            return false;
+        } catch (AccessDeniedException e) {
+            return true;
+        }
+    }
+
     /** True for app.log.1.gz while app.log.1 is still there. */
     private static boolean isBeingCompressed(Entry entry, Map<Path, Entry> all) {
         Entry plain = all.get(Path.of(LogNames.unpacked(entry.path().toString())));
@@ -142,7 +165,7 @@ class LogFolder implements Closeable {
     }
 
     /** The newest file first. */
-    private List<Entry> entries(List<Path> aliases) throws IOException {
+    List<Entry> entries(List<Path> aliases) throws IOException {
         List<Path> paths = new ArrayList<>(List.of(path));
         for (Path log : aliases) {
             LogNames of = namesOf(log);

@@ -92,7 +92,7 @@ final class Whereabouts {
     }
 
     private boolean hasChanged(Place left) {
-        return listing.rotated().stream().noneMatch(file -> file.modifiedUs() == left.modifiedUs());
+        return !listing.hasFileOf(left.modifiedUs());
     }
 
     private void findEarlier(Proof proof) throws IOException {

@@ -4,6 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The text of a small file that people edit, such as settings, in any encoding that a byte order mark names.
@@ -14,6 +16,7 @@ import java.nio.charset.StandardCharsets;
  */
 public record WholeText(String text, TextEncoding encoding, boolean hasMark) {
     private static final String MARK = "\uFEFF";
+    private static final Pattern PASTED = Pattern.compile("(?m)^```|^[^#\r\n]*?[\\p{Zs}\u200B&&[^ ]]");
 
     /** @throws IllegalArgumentException if the bytes aren't such a text; the message goes behind "it" or the file's name */
     public static WholeText of(byte[] file) {
@@ -32,6 +35,20 @@ public record WholeText(String text, TextEncoding encoding, boolean hasMark) {
                     + (text + ".").lines().count() + "; save it as UTF-8");
         }
         return new WholeText(text.replaceFirst("^" + MARK + "+", ""), encoding, text.startsWith(MARK));
+    }
+
+    /** Names what copying from a page has put into a text and parsers stumble over, to go behind their message; else empty. */
+    public static String pasted(String text) {
+        Matcher found = PASTED.matcher(text);
+        if (!found.find()) {
+            return "";
+        }
+        String line = "; line " + text.substring(0, found.end()).lines().count();
+        return found.group().equals("```")
+                ? line + " is a fence of Markdown, which must go"
+                : line
+                        + " has the invisible character U+%04X; type a plain space"
+                                .formatted((int) text.charAt(found.end() - 1));
     }
 
     /** Another text, saved as this one was. */

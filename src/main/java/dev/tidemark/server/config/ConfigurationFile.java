@@ -85,7 +85,7 @@ final class ConfigurationFile {
             String where = e.getProblemMark() == null
                     ? ""
                     : " in line " + (e.getProblemMark().getLine() + 1);
-            throw wrong(oneLine(String.valueOf(e.getProblem())) + where);
+            throw wrong(oneLine(String.valueOf(e.getProblem())) + where + WholeText.pasted(text));
         } catch (YAMLException e) {
             throw wrong(oneLine(String.valueOf(e.getMessage())));
         }

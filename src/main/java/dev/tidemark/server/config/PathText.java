@@ -28,7 +28,12 @@ public final class PathText {
             return parse(
                     text, home == null || home.isEmpty() ? System.getProperty("user.home", "") : home, Path.of(""));
         } catch (InvalidPathException e) {
-            throw wrong(text, "isn't a path: " + e.getReason());
+            throw wrong(
+                    text,
+                    "isn't a path: " + e.getReason()
+                            + (text.matches("\\p{ASCII}*")
+                                    ? ""
+                                    : "; this locale may be the cause: set LC_ALL=C.UTF-8"));
         }
     }
 

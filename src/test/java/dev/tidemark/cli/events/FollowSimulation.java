@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * The real follower on a {@link RotatedLog} with neighbours. The follower is killed between steps, and before or after a request is stored.
- * Writer and rotation also go on in the middle of the follower's steps, before and after each listing. The server stores a number of a
+ * Writer and rotation also go on in the middle of the follower's steps, before, within and after each listing. The server stores a number of a
  * producer once. At the end no line is there twice, none is foreign, and all that a file has are there in their order.
  */
 final class FollowSimulation implements Simulation {
@@ -149,6 +149,15 @@ final class FollowSimulation implements Simulation {
         trace.add("started");
         folder = new LogFolder(followed) {
             @Override
+            List<LogFile.Entry> entries(List<Path> aliases) throws IOException {
+                List<LogFile.Entry> entries = super.entries(aliases);
+                if (random.nextInt(3) == 0) {
+                    meanwhile();
+                }
+                return entries;
+            }
+
+            @Override
             Listing list(LogFile kept) throws IOException {
                 meanwhile();
                 Listing listing = super.list(kept);
@@ -204,7 +213,7 @@ final class FollowSimulation implements Simulation {
         assertEquals(
                 List.of(),
                 trace.stream()
-                        .filter(note -> note.contains("breaks off") || note.contains("no end"))
+                        .filter(note -> note.matches(".*(breaks off|no end|can't be read).*"))
                         .toList());
     }
 
