@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -315,7 +316,13 @@ class ReadIT {
                 "2025-11-29T18:13:20.1230001Z", 1_764_440_000_124L,
                 "1969-01-01T00:00:00Z", 0L,
                 "-5", 0L);
-        for (var entry : written.entrySet()) {
+        Map<String, Long> shorter = Map.of(
+                "2025-11-29", 1_764_374_400_000L,
+                "2025-11-29T18:13Z", 1_764_439_980_000L,
+                "2025-11-29T20:13:20+0200", 1_764_440_000_000L,
+                "1764440000.1231", 1_764_440_000_124L);
+        for (var entry : Stream.concat(written.entrySet().stream(), shorter.entrySet().stream())
+                .toList()) {
             assertEquals(
                     200, edge.get("/v1/streams/s/events?from=" + entry.getKey()).status(), entry.getKey());
             ReadRequest request = edge.reads.scans.take();
@@ -324,16 +331,14 @@ class ReadIT {
         }
         for (String bad : List.of(
                 "now",
-                "2025-11-29",
-                "2025-11-29T18:13Z",
                 "2025-11-29T18:13:20",
                 "2025-13-29T18:13:20Z",
-                "1e12",
+                "1e11",
                 "1.5",
                 "",
                 "99999999999999999",
                 "2025-02-30T00:00:00Z",
-                "2025-11-29T18:13:20+0200")) {
+                "2025-11-29T18:13:20+2")) {
             var answer = edge.get("/v1/streams/s/events?to=" + bad);
             assertEquals(400, answer.status(), bad);
             assertEquals("to", EdgeFixture.json(answer).getString("parameter"), bad);
