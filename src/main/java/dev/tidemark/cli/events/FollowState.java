@@ -38,6 +38,7 @@ class FollowState implements Closeable {
         private String json() {
             return "{\"stream\":" + JsonText.quote(stream) + "," + members(from) + ",\"end\":" + end + ",\"producer\":"
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
+                    + ",\"rotated_name\":" + JsonText.quote(progress.rotatedName())
                     + ",\"current\":{" + members(progress.current()) + "},\"earlier\":"
                     + array(progress.earlier().stream().map(FollowState::members)) + ",\"strangers\":"
                     + array(progress.strangers().stream()
@@ -66,7 +67,8 @@ class FollowState implements Closeable {
                             objects(fields, "strangers")
                                     .map(file -> new Progress.Stranger((int) file.number("name", 0), place(file)))
                                     .toList(),
-                            fields.number("since_us", 0));
+                            fields.number("since_us", 0),
+                            fields.text("rotated_name", ""));
             return new Sending(stream, producer, seq, from, end, progress);
         }
     }

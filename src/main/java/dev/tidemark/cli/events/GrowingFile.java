@@ -197,7 +197,7 @@ final class GrowingFile {
             List<Place> earlier = new ArrayList<>(progress.earlier());
             earlier.replaceAll(left ->
                     left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
-            progress = new Progress(progress.current(), earlier, progress.strangers(), progress.sinceUs());
+            progress = progress.with(earlier, progress.strangers());
         }
         return read;
     }
@@ -238,11 +238,11 @@ final class GrowingFile {
                 .orElse(live == null ? 0 : Long.MAX_VALUE);
         long sinceUs = live == null ? newestUs : Math.min(newestUs, live.modifiedUs());
         Place place = Place.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
-        Progress first = new Progress(place, List.of(), List.of(), sinceUs);
+        Progress first = new Progress(place, List.of(), List.of(), sinceUs, "");
         if (live != null) {
             var unused = live.channel(); // A log that can't be read at the start is an error.
         }
-        return new Progress(place, List.of(), new Whereabouts(first, listing).strangers(true), sinceUs);
+        return first.with(List.of(), new Whereabouts(first, listing).strangers(true));
     }
 
     /** Notes where the places were found, and which files lie beside the log. */
@@ -260,7 +260,11 @@ final class GrowingFile {
         // The time at which a place was reached tells its copy, so the copy mustn't change that time.
         boolean moves = found != null && found.size() >= place.offset();
         progress = new Progress(
-                found != null && moves ? place.in(found) : place, earlier(seen), strangers, progress.sinceUs());
+                found != null && moves ? place.in(found) : place,
+                earlier(seen),
+                strangers,
+                progress.sinceUs(),
+                found == null || found.equals(live) ? progress.rotatedName() : found.name());
     }
 
     /** The earlier places whose files are still there. */
@@ -303,7 +307,7 @@ final class GrowingFile {
         LogFile copy = after.copy();
         sinceUs = copy == null ? sinceUs : Math.min(sinceUs, copy.modifiedUs());
         Place beginning = Place.beginning(next.inode(), next.modifiedUs(), place.encoding());
-        progress = new Progress(beginning, earlier, progress.strangers(), sinceUs);
+        progress = new Progress(beginning, earlier, progress.strangers(), sinceUs, progress.rotatedName());
         open = next;
         waitingSinceNs = Long.MAX_VALUE;
         return true;

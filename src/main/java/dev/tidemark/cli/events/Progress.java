@@ -9,8 +9,9 @@ import java.util.List;
  * @param earlier the places at which earlier files were left, oldest first; a slow writer may add lines there
  * @param strangers files that lay beside the log before its next rotation, so they are no later part of it
  * @param sinceUs files that were last changed before this time are history, Unix microseconds
+ * @param rotatedName name of the last rotated file that held a place, which shows how the others are named; empty if there was none
  */
-record Progress(Place current, List<Place> earlier, List<Stranger> strangers, long sinceUs) {
+record Progress(Place current, List<Place> earlier, List<Stranger> strangers, long sinceUs, String rotatedName) {
     /**
      * A file that isn't to be read.
      *
@@ -26,10 +27,14 @@ record Progress(Place current, List<Place> earlier, List<Stranger> strangers, lo
 
     /** The progress of a state file that has only a place. */
     static Progress of(Place place) {
-        return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1);
+        return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1, "");
     }
 
     Progress at(Place place) {
-        return new Progress(place, earlier, strangers, sinceUs);
+        return new Progress(place, earlier, strangers, sinceUs, rotatedName);
+    }
+
+    Progress with(List<Place> places, List<Stranger> others) {
+        return new Progress(current, places, others, sinceUs, rotatedName);
     }
 }

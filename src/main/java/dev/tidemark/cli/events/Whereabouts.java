@@ -49,10 +49,10 @@ final class Whereabouts {
         rest.addAll(LogNames.oldestFirst(recent));
         // Stronger proofs go first: an unchanged file, then the place with more bytes before it.
         findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
-        findEarlier((left, file) -> left.offset() > place.offset() && hasChanged(left) && left.isIn(file));
+        findEarlier((left, file) -> left.offset() > place.offset() && isChangedInto(left, file, recent));
         current = findCurrent(place);
         rest.remove(current);
-        findEarlier((left, file) -> hasChanged(left) && left.isIn(file));
+        findEarlier((left, file) -> isChangedInto(left, file, recent));
     }
 
     @FunctionalInterface
@@ -91,8 +91,14 @@ final class Whereabouts {
         return place.head().isEmpty() && place.offset() > 0 && isProof && place.isIn(file);
     }
 
-    private boolean hasChanged(Place left) {
-        return !listing.hasFileOf(left.modifiedUs());
+    /** True if the file of an earlier place was written to or compressed again. Bytes that other files have, too, don't prove that. */
+    private boolean isChangedInto(Place left, LogFile file, List<LogFile> recent) throws IOException {
+        if (left.offset() == 0 || listing.hasFileOf(left.modifiedUs()) || !left.isIn(file)) {
+            return false;
+        }
+        LogFile live = listing.live();
+        return (live == null || !left.isIn(live))
+                && first(recent, left, (place, other) -> !other.equals(file) && place.isIn(other)) == null;
     }
 
     private void findEarlier(Proof proof) throws IOException {
@@ -113,7 +119,7 @@ final class Whereabouts {
         boolean stayed = inLive && live != null && live.inode() == place.inode();
         // At a file's beginning no bytes tell app-20261224.log from a neighbour.
         boolean mayBeDated =
-                place.offset() > 0 || (!stayed && progress.earlier().isEmpty());
+                place.offset() > 0 || (!stayed && progress.rotatedName().isEmpty());
         List<LogFile> usual = rest.stream()
                 .filter(file -> isOfKnownKind(file) || (mayBeDated && listing.isDated(file)))
                 .toList();
@@ -191,12 +197,13 @@ final class Whereabouts {
     /** True for worker.log.2, and for worker-2.log only if the current place was found in a file such as worker-1.log. */
     private boolean isOfTheLogsKind(LogFile file) {
         return isOfKnownKind(file)
-                || (current == null ? listing.isDated(file) : LogNames.isAlike(file.name(), current.name()));
+                || (current == null
+                        ? progress.rotatedName().isEmpty() && listing.isDated(file)
+                        : LogNames.isAlike(file.name(), current.name()));
     }
 
     private boolean isOfKnownKind(LogFile file) {
-        return listing.isUsual(file)
-                || earlier.values().stream().anyMatch(left -> LogNames.isAlike(file.name(), left.name()));
+        return listing.isUsual(file) || LogNames.isAlike(file.name(), progress.rotatedName());
     }
 
     /** True for a copy of the current file's beginning after which no truncation came. */
@@ -220,7 +227,7 @@ final class Whereabouts {
             boolean sameName = LogNames.unpacked(file.name()).hashCode() == stranger.name();
             boolean grown = sameName && sameFile;
             boolean packed = sameTime || (sameName && file instanceof GzipLogFile);
-            if (isRecent && (grown || (packed && file.size() == end.offset())) && end.isIn(file)) {
+            if ((grown || (isRecent && packed && file.size() == end.offset())) && end.isIn(file)) {
                 return true;
             }
         }
@@ -235,7 +242,7 @@ final class Whereabouts {
     List<Stranger> strangers(boolean isFirst) throws IOException {
         List<LogFile> newest = listing.rotated().stream()
                 .filter(file -> !(file instanceof GzipLogFile) || file.modifiedUs() >= progress.sinceUs())
-                .filter(file -> !earlier.containsValue(file) && !isOfEarlier(file))
+                .filter(file -> strangers.contains(file) || (!earlier.containsValue(file) && !isOfEarlier(file)))
                 .sorted(Comparator.comparingLong(LogFile::modifiedUs).reversed())
                 .limit(STRANGERS_MAX)
                 .toList();

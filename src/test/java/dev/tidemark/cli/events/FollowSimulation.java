@@ -96,11 +96,11 @@ final class FollowSimulation implements Simulation {
         }
         follow();
         if (kind.form() != null && kind.form().endsWith(".log")) {
-            // Only a line that was read tells such a file from a neighbour.
+            // Only a rotation with lines that were read tells such names from those of neighbours.
             trace.add(log.write());
-            while (follow()) {
-                // reads on
-            }
+            drain();
+            trace.add(log.rotate());
+            finish();
         }
         calm = false;
     }
@@ -189,6 +189,10 @@ final class FollowSimulation implements Simulation {
             trace.add(log.rotate());
         }
         trace.add(log.write());
+        drain();
+    }
+
+    private void drain() throws IOException {
         for (int quiet = 0, steps = 0; quiet < 8; steps++) {
             quiet = follow() ? 0 : quiet + 1;
             assertTrue(steps < 5_000, "the follower comes to no end");

@@ -43,18 +43,12 @@ class FollowSimulationTest {
 
     @Test
     void aFollowerThatForgetsItsNeighboursIsFound() {
-        assertFoundInProgress(
-                "forgotten neighbours",
-                "foreign",
-                was -> new Progress(was.current(), was.earlier(), List.of(), was.sinceUs()));
+        assertFoundInProgress("forgotten neighbours", "foreign", was -> was.with(was.earlier(), List.of()));
     }
 
     @Test
     void aFollowerThatForgetsTheFilesItHasLeftIsFound() {
-        assertFoundInProgress(
-                "forgotten files",
-                "twice",
-                was -> new Progress(was.current(), List.of(), was.strangers(), was.sinceUs()));
+        assertFoundInProgress("forgotten files", "twice", was -> was.with(List.of(), was.strangers()));
     }
 
     private void assertFoundInProgress(String bug, String symptom, UnaryOperator<Progress> change) {

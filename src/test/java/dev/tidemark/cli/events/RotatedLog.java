@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,8 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
@@ -27,14 +30,24 @@ import java.util.zip.GZIPOutputStream;
  */
 final class RotatedLog {
     static final String BANNER = "# a program that begins each file with this line";
+    private static final long BEGIN_MS = 1_764_440_000_000L;
 
     /**
      * @param copies true for copy and truncate, false for renaming
      * @param keepsOffset true if the writer leaves NULs after a truncation
      * @param plainFiles number of rotated files that stay uncompressed
      * @param form name of a rotated file with its running number; null for app.log.1, which is always the newest
+     * @param filesMax number of rotated files that are kept
+     * @param changesATick number of changes that get the same time, as with a coarse clock
      */
-    record Kind(boolean copies, boolean keepsOffset, boolean banner, int plainFiles, String form) {
+    record Kind(
+            boolean copies,
+            boolean keepsOffset,
+            boolean banner,
+            int plainFiles,
+            String form,
+            int filesMax,
+            int changesATick) {
         static Kind any(Random random) {
             boolean copies = random.nextBoolean();
             String[] forms = {null, null, "app.log-202612%04d", "app.2026-12-24.%d.log", "app-%d.log"};
@@ -43,7 +56,9 @@ final class RotatedLog {
                     copies && random.nextInt(3) == 0,
                     random.nextInt(3) == 0,
                     new int[] {0, 1, Integer.MAX_VALUE}[random.nextInt(3)],
-                    forms[random.nextInt(forms.length)]);
+                    forms[random.nextInt(forms.length)],
+                    random.nextInt(3) == 0 ? 3 : Integer.MAX_VALUE,
+                    random.nextInt(3) == 0 ? 6 : 1);
         }
     }
 
@@ -67,7 +82,7 @@ final class RotatedLog {
     private long offset;
     private int lines;
     private int rotations;
-    private long nowMs = 1_764_440_000_000L;
+    private int changes;
 
     RotatedLog(Path folder, Kind kind, Random random) throws IOException {
         this.kind = kind;
@@ -117,7 +132,7 @@ final class RotatedLog {
     String writeNeighbour(String name) throws IOException {
         Path file = log.resolveSibling(name);
         String banner = kind.banner() && !Files.exists(file) ? BANNER + "\n" : "";
-        Files.writeString(file, banner + "foreign " + nowMs + "\n", CREATE, APPEND);
+        Files.writeString(file, banner + "foreign " + changes + "\n", CREATE, APPEND);
         touch(file);
         return "written to " + name;
     }
@@ -154,6 +169,22 @@ final class RotatedLog {
         if (kind.plainFiles() == 0) {
             planCompression();
         }
+        if (rotated.size() == kind.filesMax()) {
+            steps.add(this::deleteOldest);
+        }
+    }
+
+    private String deleteOldest() throws IOException {
+        Path oldest = rotated.remove(rotated.size() - 1);
+        try (InputStream raw = Files.newInputStream(oldest);
+                InputStream text = oldest.toString().endsWith(".gz") ? new GZIPInputStream(raw) : raw) {
+            Pattern.compile("line (\\d+)")
+                    .matcher(new String(text.readAllBytes(), StandardCharsets.UTF_8))
+                    .results()
+                    .forEach(line -> lost.add(Integer.valueOf(line.group(1))));
+        }
+        Files.delete(oldest);
+        return "deleted " + oldest.getFileName();
     }
 
     private void planCopy(Path to) {
@@ -223,6 +254,6 @@ final class RotatedLog {
     }
 
     private void touch(Path file) throws IOException {
-        Files.setLastModifiedTime(file, FileTime.fromMillis(++nowMs));
+        Files.setLastModifiedTime(file, FileTime.fromMillis(BEGIN_MS + ++changes / kind.changesATick()));
     }
 }
