@@ -364,6 +364,9 @@ class InputIT {
                 assertFalse(page.containsKey("hint"), from);
             }
             assertSays(
+                    "2612-",
+                    SERVER.api().get(events + "from=20261225120000").json().getString("hint"));
+            assertSays(
                     "1970-01-01",
                     SERVER.api().get(events + "to=20261226").json().getString("hint"));
             assertSays("\"hint\"", SERVER.api().ndjson(events + "from=2026").text());
@@ -405,8 +408,11 @@ class InputIT {
 
         @Test
         void importsThatOverlapOrMeetInAMillisecondStoreEachEventOnce() {
-            for (int[] part : new int[][] {{0, 4}, {4, 8}, {4, 8}, {0, 10}, {7, 14}, {14, 20}, {0, 20}}) {
-                run(0, envelopes(part[0], part[1]), "import", "--by-time");
+            run(0, envelopes(0, 4), "import", "--by-time");
+            assertSays(
+                    "--continue", run(1, envelopes(4, 8), "import", "--by-time").err());
+            for (int[] part : new int[][] {{4, 8}, {4, 8}, {0, 10}, {7, 14}, {14, 20}, {0, 20}}) {
+                run(0, envelopes(part[0], part[1]), "import", "--by-time", "--continue");
             }
             assertSays(
                     "line 20 differs in its payload",
@@ -459,6 +465,10 @@ class InputIT {
             run(0, envelopes(0, 2), "import");
             run(0, envelopes(0, 4), "import");
             run(0, envelopes(9, 10), "import");
+            run(0, envelopes(9, 10), "import");
+            assertSays(
+                    "differs",
+                    run(1, envelopes(0, 4).replace(":0}", ":7}"), "import").err());
             assertEquals(Stream.of(0, 1, 2, 3, 9).map(String::valueOf).toList(), taken());
         }
     }

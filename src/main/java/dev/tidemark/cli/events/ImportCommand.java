@@ -48,6 +48,11 @@ public final class ImportCommand implements Runnable {
             description = "With --by-time: the zone of times that name none, such as UTC or Europe/Paris.")
     private @Nullable String timeZone;
 
+    @Option(
+            names = "--continue",
+            description = "The input continues one that ended in the same millisecond in which this one begins.")
+    private boolean continues;
+
     @Option(names = "--split", description = InputFile.SPLIT_HELP)
     private boolean split;
 
@@ -88,7 +93,7 @@ public final class ImportCommand implements Runnable {
         try (StoredEvents stored = server.ask(
                 failed -> !failed.type().equals(TidemarkException.NOT_CONNECTED),
                 client -> new StoredEvents(client, name))) {
-            ImportLines lines = new ImportLines(stored, ids);
+            ImportLines lines = new ImportLines(stored, ids, continues);
             input.sendLines(
                     run,
                     InputFile.bufferBytes(null),

@@ -22,15 +22,24 @@ import org.jspecify.annotations.Nullable;
  * the run at an event that the stream has in another form. One thread.
  */
 final class ImportLines implements LineStep {
+    private static final long NO_TIME = dev.tidemark.event.Event.NO_TIME;
+
     private final StoredEvents stored;
+    private final boolean continues;
     private final @Nullable TimeIds byTime;
     /** True until a line lies behind all that the stream has. */
     private boolean comparing;
 
     private long passed;
+    /** True if the stream has another event with the time of the first line. */
+    private boolean metItsTime;
 
-    /** @param byTime makes the ids; null if the lines have theirs */
-    ImportLines(StoredEvents stored, @Nullable TimeIds byTime) {
+    /**
+     * @param byTime makes the ids; null if the lines have theirs
+     * @param continues true if the first line may be a further event of a time that the stream has events of
+     */
+    ImportLines(StoredEvents stored, @Nullable TimeIds byTime, boolean continues) {
+        this.continues = continues;
         this.stored = stored;
         this.byTime = byTime;
         comparing = stored.newest() != null;
@@ -59,29 +68,31 @@ final class ImportLines implements LineStep {
     /** Null for a line that is no envelope. The server refuses that line, and names the place. */
     private static @Nullable NewEvent parsedOrNull(byte[] line) {
         try {
-            return new EnvelopeReader(line, new JsonScanner(line), dev.tidemark.event.Event.NO_TIME)
-                    .read(0, line.length, 1);
+            return new EnvelopeReader(line, new JsonScanner(line), NO_TIME).read(0, line.length, 1);
         } catch (MalformedBody | Problem e) {
             return null;
         }
     }
 
+    /** The event, unless the stream has it. */
     private @Nullable NewEvent unlessStored(long number, NewEvent event) {
         EventId id = event.importId();
         if (!comparing || (id != null && id.compareTo(newest()) > 0)) {
             return lastCompared(event);
         }
+        if (id == null && passed == 0) {
+            return event.time() != NO_TIME && find(event, 0, Long.MAX_VALUE) != null
+                    ? null
+                    : unknownStart(number, event);
+        }
         Event there = id == null ? stored.next(0) : at(id);
         if (there == null && id != null) {
             throw lacks(number, event);
         }
-        String difference = there == null ? null : StoredEvents.difference(there, event);
-        // Without ids, only a start with the same time and payload shows that this input was imported before.
-        boolean isOtherInput =
-                id == null && passed == 0 && (difference != null || event.time() == dev.tidemark.event.Event.NO_TIME);
-        if (there == null || isOtherInput) {
+        if (there == null) {
             return lastCompared(event);
         }
+        String difference = StoredEvents.difference(there, event);
         if (difference != null) {
             throw CommandFailure.refused("line " + number + " differs in its " + difference + " from the event "
                     + there.id() + ", which the stream has in its place. Import into another stream");
@@ -95,18 +106,40 @@ final class ImportLines implements LineStep {
         if (event.time() > newest().ms()) {
             return lastCompared(event);
         }
-        Event there = stored.next(event.time());
-        for (; there != null && there.at() == event.time(); there = stored.next(event.time())) {
-            if (StoredEvents.difference(there, event) == null) {
-                var unused = ids.renumbered(event, EventId.parse(there.id()), false);
-                passed++;
-                return null;
-            }
+        Event there = find(event, event.time(), event.time());
+        if (there != null) {
+            var unused = ids.renumbered(event, EventId.parse(there.id()), false);
+            return null;
         }
         if (event.time() < newest().ms()) {
             throw lacks(number, event);
         }
-        return lastCompared(ids.renumbered(event, newest(), true));
+        return ids.renumbered(unknownStart(number, event), newest(), true);
+    }
+
+    /** Looks for a first line among the events with ids in a range of time, and passes over it if it is there. */
+    private @Nullable Event find(NewEvent event, long fromMs, long throughMs) {
+        for (Event there = stored.next(fromMs); there != null && there.at() <= throughMs; there = stored.next(fromMs)) {
+            if (StoredEvents.difference(there, event) == null) {
+                passed++;
+                return there;
+            }
+            metItsTime |= there.time().orElse(NO_TIME) == event.time();
+        }
+        return null;
+    }
+
+    /**
+     * A first line that the stream doesn't have. If the stream has other events of its time, the input may continue the one before, or
+     * be that one in a corrected form. Only the user knows, and a wrong guess would store events twice.
+     */
+    private NewEvent unknownStart(long number, NewEvent event) {
+        if (metItsTime && !continues) {
+            throw CommandFailure.refused("line " + number + " differs from the events that the stream has of its time, "
+                    + Instant.ofEpochMilli(event.time()) + ". If this input continues the one before, add --continue;"
+                    + " if it is a corrected one, import it into another stream");
+        }
+        return lastCompared(event);
     }
 
     private @Nullable Event at(EventId id) {

@@ -6,6 +6,7 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
@@ -71,17 +72,27 @@ final class Unpacked extends BlockInput {
         @Override
         public int read(byte[] into, int at, int length) throws IOException {
             int count = super.read(into, at, length);
-            // A member ends with its unpacked size.
-            if (count < 0 && (packed.read() >= 0 || packed.last != (int) inf.getBytesWritten())) {
+            if (count < 0 && !endsWithLastMember()) {
                 throw new ZipException("other bytes follow its last whole part");
             }
             return count;
         }
+
+        /** A member ends with its unpacked size. Zeros may follow, with which tapes and some programs fill a block. */
+        private boolean endsWithLastMember() throws IOException {
+            packed.transferTo(OutputStream.nullOutputStream());
+            int size = (int) inf.getBytesWritten();
+            int zeroBits = Integer.numberOfLeadingZeros(size) / Byte.SIZE * Byte.SIZE;
+            return size == 0
+                    ? packed.zeros >= Long.BYTES
+                    : packed.last >>> zeroBits == size && packed.zeros >= zeroBits / Byte.SIZE;
+        }
     }
 
-    /** Remembers the last four bytes, as a little-endian number. */
+    /** Remembers the number of zeros at the end, and the four bytes before them as a little-endian number. */
     private static final class LastBytes extends BlockInput {
         private int last;
+        private long zeros;
 
         LastBytes(InputStream in) {
             super(in);
@@ -90,8 +101,13 @@ final class Unpacked extends BlockInput {
         @Override
         public int read(byte[] into, int at, int length) throws IOException {
             int count = in.read(into, at, length);
-            for (int i = Math.max(0, count - Integer.BYTES); i < count; i++) {
-                last = (last >>> 8) | (into[at + i] << 24);
+            for (int i = at; i < at + count; i++) {
+                if (into[i] == 0) {
+                    zeros++;
+                } else {
+                    last = (zeros > 2 ? 0 : last >>> (Byte.SIZE * (zeros + 1))) | (into[i] << 24);
+                    zeros = 0;
+                }
             }
             return count;
         }

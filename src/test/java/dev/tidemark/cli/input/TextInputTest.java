@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.text.OtherFormat;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.BodyParser;
 import io.vertx.core.json.Json;
@@ -32,6 +33,11 @@ class TextInputTest {
     void gzipIsReadThroughAllItsMembersAlsoFromASlowPipe() throws IOException {
         byte[] packed = gzip("1\n".getBytes(UTF_8), "2\n".getBytes(UTF_8), "3".getBytes(UTF_8));
         assertEquals("1\n2\n3", read(packed, false));
+        assertEquals("1\n2\n3", read(Arrays.copyOf(packed, packed.length + 512), false));
+        for (int size : new int[] {0, 255, 256, 65_537}) {
+            assertEquals(
+                    size, read(gzip("x".repeat(size).getBytes(UTF_8)), false).length());
+        }
         assertEquals("é\n", read(gzip("é\n".getBytes(UTF_16)), false));
     }
 
@@ -51,6 +57,8 @@ class TextInputTest {
 
     @Test
     void formatsWithoutLinesAreNamed() {
+        byte[] tar = ("a.log" + "\0".repeat(252) + "ustar\0").getBytes(UTF_8);
+        assertTrue(OtherFormat.binary(tar, tar.length).contains("tar -xOf"));
         byte[] zstd = {0x28, (byte) 0xb5, 0x2f, (byte) 0xfd, 0, 0};
         assertTrue(assertThrows(IOException.class, () -> read(zstd, false))
                 .getMessage()
