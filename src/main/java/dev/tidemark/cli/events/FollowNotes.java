@@ -4,10 +4,12 @@ import dev.tidemark.cli.events.LogFile.Entry;
 import dev.tidemark.cli.events.LogFolder.Listing;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the user which other files of a log are read, what is lost, and what can't be known. One thread. */
@@ -16,6 +18,7 @@ final class FollowNotes {
     private static final long LASTS_NS = 5_000_000_000L;
 
     private static final int TOLD_MAX = 1_000;
+    private static final int NUMBERS_MAX = 1_000;
 
     private final Path log;
     private final Consumer<String> out;
@@ -64,11 +67,33 @@ final class FollowNotes {
         }
     }
 
-    void truncated(LogFile copy) {
+    /** @param seen false if the log only has its old number, which a new file may have got */
+    void truncated(LogFile copy, boolean seen) {
         once(
                 "truncated",
-                log + " was copied to " + copy.name() + " and truncated; lines that are written between such a copy"
-                        + " and the truncation are in no file, and may be missing. Rotation by renaming loses none");
+                (seen
+                                ? log + " was copied to " + copy.name() + " and truncated; lines"
+                                : "if " + log + " is rotated by copy and truncation, lines")
+                        + " that are written between the copy and the truncation are in no file, and may be missing."
+                        + " Rotation by renaming loses none");
+    }
+
+    void crowd(int strangers) {
+        if (strangers == Whereabouts.STRANGERS_MAX) {
+            once(
+                    "crowd",
+                    "of the files beside " + log + " with similar names, only the newest " + strangers
+                            + " are known; an older one that changes may be taken for a rotated part");
+        }
+    }
+
+    void content(LogLines read) {
+        byte[] first = read.lines().get(0);
+        if (first.length > 1 && first[1] == 0) {
+            once(
+                    "nuls",
+                    "a line of " + log + " has NULs, as UTF-16 without a byte order mark has; it is stored as it is");
+        }
     }
 
     void unended(LogFile file) {
@@ -83,10 +108,36 @@ final class FollowNotes {
         if (file == null) {
             copy.ends();
         } else if (copy.lasts(nowNs)) {
-            once(
-                    "copy " + file.modifiedUs(),
-                    log + " begins with all lines of " + file.path() + ", so that file is taken for a copy, and"
-                            + " these lines are stored once");
+            takenForCopy(file, log.toString());
+        }
+    }
+
+    private void takenForCopy(LogFile file, String original) {
+        once(
+                "copy " + file.modifiedUs(),
+                original + " begins with all lines of " + file.path()
+                        + ", so that file is taken for a copy, and these lines are stored once");
+    }
+
+    /** Names the files that the numbers of app.log.3 and the next file say are missing. */
+    private void holes(LogFile left, LogFile next, Listing listing) {
+        int from = LogNames.number(left.name());
+        boolean isLive = next.equals(listing.live());
+        if (!LogNames.unpacked(left.name()).endsWith("." + from)
+                || !(isLive || LogNames.isAlike(left.name(), next.name()))) {
+            return;
+        }
+        int to = isLive ? 0 : LogNames.number(next.name());
+        String stem = LogNames.unpacked(left.path().toString()).replaceFirst("\\d+$", "");
+        // Numbers that count up, as days do, have no end to compare with.
+        int missing = IntStream.range(to + 1, from < NUMBERS_MAX ? from : 0)
+                .filter(number ->
+                        !Files.exists(Path.of(stem + number)) && !Files.exists(Path.of(stem + number + ".gz")))
+                .max()
+                .orElse(0);
+        if (missing > 0 && listing.opaque().isEmpty()) {
+            out.accept("there is no " + stem + missing + " between " + left.name() + " and " + next.name()
+                    + "; if that file was deleted, its lines are missing");
         }
     }
 
@@ -103,6 +154,10 @@ final class FollowNotes {
             out.accept("the place in " + log + " is gone: the file was truncated or deleted, and no rotated file"
                     + " beside it has its lines. Lines that weren't read by then are missing; going on with "
                     + next.path());
+        } else if (left != null && seen.current() == null) {
+            out.accept(log + " was moved away, deleted or replaced. The old file was read to its end; going on with the"
+                    + " first line of " + next.path() + ". Files that came and went in between can't be seen, and lines"
+                    + " that a rewritten log repeats are stored again");
         } else if (left != null && left.isDamaged()) {
             out.accept(left.path() + " breaks off after " + left.size() + " bytes of text; the rest is missing");
         } else if (left != null) {
@@ -111,6 +166,15 @@ final class FollowNotes {
             if (lost > 0 && hole < next.size()) {
                 out.accept(lost + " bytes of " + log + " are missing: they were written after the copy " + left.name()
                         + " was made, and before the truncation");
+            }
+        }
+        LogFile found = seen.current();
+        if (found != null) {
+            holes(found, next, seen.listing());
+            for (LogFile passed : seen.copiesOfCurrent()) {
+                if (passed.size() > 0) {
+                    takenForCopy(passed, found.name());
+                }
             }
         }
         for (Entry file : seen.listing().opaque()) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file in which {@code append --follow-file} keeps its place: one JSON object on one line. It is written before each request, so after a
+ * The file in which {@code append --follow-file} keeps its place: a JSON object on the first line, and a line for each neighbour. It is written before each request, so after a
  * crash the same lines are sent again under the same number, and the server stores them once.
  *
  * <p>The file is locked while it is open. One thread.
@@ -40,13 +40,14 @@ class FollowState implements Closeable {
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
                     + ",\"rotated_name\":" + JsonText.quote(progress.rotatedName())
                     + ",\"current\":{" + members(progress.current()) + "},\"earlier\":"
-                    + array(progress.earlier().stream().map(FollowState::members)) + ",\"strangers\":"
-                    + array(progress.strangers().stream()
-                            .map(file -> "\"name\":" + file.name() + "," + members(file.end())))
-                    + "}\n";
+                    + array(progress.earlier().stream().map(FollowState::members)) + ",\"neighbours\":"
+                    + progress.strangers().size() + "}\n"
+                    + progress.strangers().stream()
+                            .map(file -> "{\"name\":" + file.name() + "," + members(file.end()) + "}\n")
+                            .collect(Collectors.joining());
         }
 
-        private static Sending of(JsonFields fields) {
+        private static Sending of(JsonFields fields, Stream<String> moreLines) {
             String stream = fields.text("stream");
             String producer = fields.text("producer");
             if (stream == null || producer == null) {
@@ -64,8 +65,9 @@ class FollowState implements Closeable {
                     : new Progress(
                             place(JsonFields.of(current)),
                             objects(fields, "earlier").map(FollowState::place).toList(),
-                            objects(fields, "strangers")
-                                    .map(file -> new Progress.Stranger((int) file.number("name", 0), place(file)))
+                            moreLines
+                                    .limit(Math.max(0, fields.number("neighbours", 0)))
+                                    .flatMap(FollowState::stranger)
                                     .toList(),
                             fields.number("since_us", 0),
                             fields.text("rotated_name", ""));
@@ -97,6 +99,16 @@ class FollowState implements Closeable {
             throw new JsonFields.Malformed("its numbers can't be");
         }
         return place;
+    }
+
+    /** None for a line that a kill has left half written. */
+    private static Stream<Progress.Stranger> stranger(String line) {
+        try {
+            JsonFields fields = JsonFields.of(line.getBytes(StandardCharsets.UTF_8));
+            return Stream.of(new Progress.Stranger((int) fields.number("name", 0), place(fields)));
+        } catch (JsonFields.Malformed e) {
+            return Stream.empty();
+        }
     }
 
     private static String array(Stream<String> members) {
@@ -144,8 +156,10 @@ class FollowState implements Closeable {
             return null;
         }
         try {
-            // Behind the first line may be the rest of a longer one.
-            return Sending.of(JsonFields.of(text.lines().findFirst().orElse("").getBytes(StandardCharsets.UTF_8)));
+            // Behind the lines may be the rest of a longer state.
+            return Sending.of(
+                    JsonFields.of(text.lines().findFirst().orElse("").getBytes(StandardCharsets.UTF_8)),
+                    text.lines().skip(1));
         } catch (JsonFields.Malformed e) {
             throw CommandFailure.refused(path + " isn't a state of --follow-file: " + e.getMessage()
                     + ". Without this file, all lines are appended again");

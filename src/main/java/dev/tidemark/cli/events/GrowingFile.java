@@ -189,6 +189,7 @@ final class GrowingFile {
             notes.passedOver(after);
         }
         learn(after);
+        notes.content(read);
         notes.reading(file, after.listing(), source.place());
         if (source.index() == CURRENT) {
             progress = progress.at(read.to().in(file));
@@ -253,8 +254,9 @@ final class GrowingFile {
         List<Progress.Stranger> strangers = progress.strangers();
         if (found != null && found.equals(live)) {
             strangers = seen.strangers(false);
+            notes.crowd(strangers.size());
         } else if (found != null && live != null && live.inode() == place.inode()) {
-            notes.truncated(found);
+            notes.truncated(found, live.equals(open));
         }
         open = fileOfCurrent(seen);
         // The time at which a place was reached tells its copy, so the copy mustn't change that time.
@@ -299,6 +301,9 @@ final class GrowingFile {
         Place place = progress.current();
         List<Place> earlier = new ArrayList<>(progress.earlier());
         long sinceUs = later.stream().mapToLong(LogFile::modifiedUs).min().orElseThrow();
+        for (LogFile passed : after.copiesOfCurrent()) {
+            earlier.add(passed.end());
+        }
         if (found != null) {
             earlier.add(place.in(found));
             sinceUs = Math.min(sinceUs, found.modifiedUs());

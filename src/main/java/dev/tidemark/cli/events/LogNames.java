@@ -29,7 +29,7 @@ final class LogNames {
         String ending = Pattern.quote(log.substring(dot));
         possible = Pattern.compile(name + "[-._].+|" + stem + "[-._]\\d.*" + ending);
         usual = Pattern.compile(name + "(\\.\\d+|[-._]" + DATE + ")");
-        dated = Pattern.compile(stem + "[-._]" + DATE + ending);
+        dated = Pattern.compile(stem + "[-._](?!\\d{6,7}\\D)" + DATE + ending);
     }
 
     /** True for app.log.1, app.log.old, app-2.log and the like, also compressed. Such a file is read if it holds the place. */
@@ -95,7 +95,7 @@ final class LogNames {
     }
 
     /** The 2 of app.log.2, which is older than app.log.1; 0 if there is none. */
-    private static int number(String name) {
+    static int number(String name) {
         Matcher number = NUMBER.matcher(name);
         return number.find() ? Integer.parseInt(number.group(1)) : 0;
     }

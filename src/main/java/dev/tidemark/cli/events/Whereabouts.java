@@ -5,9 +5,11 @@ import dev.tidemark.cli.events.Progress.Stranger;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines.
  */
 final class Whereabouts {
-    private static final int STRANGERS_MAX = 12;
+    static final int STRANGERS_MAX = 1_000;
+
     private static final int PROOF_BYTES = 4 << 10;
 
     private final Progress progress;
@@ -25,7 +28,7 @@ final class Whereabouts {
     /** Files that no place has taken, oldest first. */
     private final List<LogFile> rest = new ArrayList<>();
 
-    private final List<LogFile> strangers = new ArrayList<>();
+    private final Set<LogFile> strangers = new HashSet<>();
     /** Files of earlier places, by their index in the progress. */
     private final Map<Integer, LogFile> earlier = new LinkedHashMap<>();
 
@@ -48,6 +51,8 @@ final class Whereabouts {
         }
         rest.addAll(LogNames.oldestFirst(recent));
         // Stronger proofs go first: an unchanged file, then the place with more bytes before it.
+        findEarlier((left, file) ->
+                file.inode() == left.inode() && file.modifiedUs() == left.modifiedUs() && left.fits(file));
         findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
         findEarlier((left, file) -> left.offset() > place.offset() && isChangedInto(left, file, recent));
         current = findCurrent(place);
@@ -135,13 +140,34 @@ final class Whereabouts {
         if (file == null && place.offset() > 0) {
             file = first(rest, place, Place::isIn);
         }
-        if (file == null && !inLive) {
+        if (file != null) {
+            return original(file, usual, place);
+        }
+        if (!inLive) {
             file = shortCopy(usual, place);
         }
         if (file == null && !inLive && !place.head().isEmpty()) {
             file = shortCopy(rest, place);
         }
         return file == null && inLive ? live : file;
+    }
+
+    /** The file of which the given one is a copy after which no truncation came; mostly that is no copy, and is itself the result. */
+    private LogFile original(LogFile holder, List<LogFile> usual, Place place) throws IOException {
+        LogFile file = holder;
+        if (place.offset() > 0 && file.inode() == place.inode()) {
+            return file;
+        }
+        List<LogFile> others = new ArrayList<>(usual.subList(usual.indexOf(holder) + 1, usual.size()));
+        if (place.offset() == 0 && listing.live() != null) {
+            others.add(listing.live());
+        }
+        for (LogFile other : others) {
+            if (file.end().isIn(other) && other.size() > file.size()) {
+                file = other;
+            }
+        }
+        return file;
     }
 
     /** The copy that ends before the place: the last one that was made before the place was reached. */
@@ -174,7 +200,7 @@ final class Whereabouts {
         }
         List<LogFile> parts = new ArrayList<>();
         for (LogFile file : rest) {
-            if (file.modifiedUs() >= progress.sinceUs() && isOfTheLogsKind(file) && !isOlderCopy(file)) {
+            if (file.modifiedUs() >= progress.sinceUs() && isOfTheLogsKind(file) && !isCopyOfCurrent(file)) {
                 parts.add(file);
             }
         }
@@ -206,32 +232,46 @@ final class Whereabouts {
         return listing.isUsual(file) || LogNames.isAlike(file.name(), progress.rotatedName());
     }
 
-    /** True for a copy of the current file's beginning after which no truncation came. */
-    private boolean isOlderCopy(LogFile file) throws IOException {
-        return current != null
-                && file.modifiedUs() < current.modifiedUs()
-                && file.end().isIn(current);
+    /** Files that have nothing but the beginning of the current one: copies after which no truncation came. */
+    List<LogFile> copiesOfCurrent() throws IOException {
+        List<LogFile> copies = new ArrayList<>();
+        for (LogFile file : rest) {
+            if (isOfTheLogsKind(file) && isCopyOfCurrent(file)) {
+                copies.add(file);
+            }
+        }
+        return copies;
+    }
+
+    private boolean isCopyOfCurrent(LogFile file) throws IOException {
+        return current != null && file.end().isIn(current);
     }
 
     // ---- strangers
 
     private boolean isStranger(LogFile file) throws IOException {
+        if (progress.strangers().stream().anyMatch(stranger -> isUnchanged(stranger.end(), file))) {
+            return true;
+        }
+        int name = LogNames.unpacked(file.name()).hashCode();
         for (Stranger stranger : progress.strangers()) {
             Place end = stranger.end();
-            boolean sameFile = file.inode() == end.inode();
-            boolean sameTime = file.modifiedUs() == end.modifiedUs();
-            if (sameFile && sameTime) {
-                return true;
-            }
-            boolean isRecent = file.modifiedUs() >= progress.sinceUs();
-            boolean sameName = LogNames.unpacked(file.name()).hashCode() == stranger.name();
-            boolean grown = sameName && sameFile;
-            boolean packed = sameTime || (sameName && file instanceof GzipLogFile);
-            if ((grown || (isRecent && packed && file.size() == end.offset())) && end.isIn(file)) {
+            boolean grown = name == stranger.name() && file.inode() == end.inode();
+            // Compressing or copying may change name, number and time. The content stays.
+            boolean remade = !grown
+                    && file.modifiedUs() >= progress.sinceUs()
+                    && file.inode() != progress.current().inode()
+                    && listing.rotated().stream().noneMatch(other -> isUnchanged(end, other))
+                    && file.size() == end.offset();
+            if ((grown || remade) && end.isIn(file)) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static boolean isUnchanged(Place end, LogFile file) {
+        return file.inode() == end.inode() && file.modifiedUs() == end.modifiedUs();
     }
 
     /**
@@ -265,7 +305,7 @@ final class Whereabouts {
 
     private Place endOf(LogFile stranger) throws IOException {
         for (Stranger known : progress.strangers()) {
-            if (known.end().inode() == stranger.inode() && known.end().modifiedUs() == stranger.modifiedUs()) {
+            if (isUnchanged(known.end(), stranger)) {
                 return known.end();
             }
         }

@@ -120,6 +120,8 @@ final class FollowSimulation implements Simulation {
         int choice = random.nextInt(100);
         if (choice < 8) {
             trace.add(log.writeNeighbour(NEIGHBOURS.get(random.nextInt(NEIGHBOURS.size()))));
+        } else if (choice < 10 && !calm && log.mayBeBackedUp()) {
+            trace.add(log.backUp());
         } else {
             trace.add(choice < (log.isRotating() ? 75 : 30) ? log.rotate() : log.write());
         }

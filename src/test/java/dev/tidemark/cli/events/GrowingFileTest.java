@@ -310,6 +310,71 @@ class GrowingFileTest {
     }
 
     @Test
+    void linesThatGoToAFileAfterItWasCompressedAreReadFromTheOpenFile() throws IOException {
+        write(log, "1\n");
+        assertEquals("1", rest());
+        try (FileChannel writer = FileChannel.open(log, StandardOpenOption.APPEND)) {
+            write(log, "2\n");
+            rename("app.log.1");
+            compress("app.log.1");
+            writer.write(StandardCharsets.UTF_8.encode("3\n"));
+        }
+        write(log, "4\n");
+        assertEquals("2 3 4", rest());
+        openAgain();
+        assertEquals("", rest());
+    }
+
+    @Test
+    void historyStaysUnreadInACrowdAndWhenItIsCompressedAnew() throws IOException {
+        write(dir.resolve("app.log.1"), "history\n");
+        write(log, "1\n");
+        for (int i = 0; i < 40; i++) {
+            write(dir.resolve("app.log." + (4_200 + i)), "other " + i + "\n");
+        }
+        assertEquals("1", rest());
+        write(log, "2\n");
+        write(dir.resolve("app.log.4200"), "more\n");
+        write(dir.resolve("app.log.2.gz"), RotatedLog.gzip(dir.resolve("app.log.1")));
+        Files.move(log, dir.resolve("app.log.1"), StandardCopyOption.REPLACE_EXISTING);
+        write(log, "3\n");
+        openAgain();
+        assertEquals("2 3", rest());
+    }
+
+    @Test
+    void copiesWithoutTruncationAreNotReadAgainAfterARotation() throws IOException {
+        write(log, "1\n");
+        assertEquals("1", rest());
+        for (int line = 2; line <= 3; line++) {
+            write(log, line + "\n");
+            write(dir.resolve("app.log.2026122" + line), Files.readAllBytes(log));
+        }
+        rename("app.log.1");
+        write(log, "4\n");
+        openAgain();
+        assertEquals("2 3 4", rest());
+        assertSaid("is taken for a copy");
+    }
+
+    @Test
+    void aHoleInTheNumbersAndAReplacedLogAreNamed() throws IOException {
+        write(log, "1\n");
+        assertEquals("1", rest());
+        rename("app.log.3");
+        write(dir.resolve("app.log.1"), "3\n");
+        write(log, "4\n5\n");
+        openAgain();
+        assertEquals("3 4 5", rest());
+        assertSaid("there is no app.log.2 between app.log.3 and app.log.1");
+        Files.delete(log);
+        write(dir.resolve("app-123456.log"), "other\n");
+        write(log, "5\n");
+        assertEquals("5", rest());
+        assertSaid("moved away, deleted or replaced");
+    }
+
+    @Test
     void aFileThatIsMovedAwayIsReadToItsEnd() throws IOException {
         write(log, "1\n");
         assertEquals("1", rest());

@@ -137,6 +137,17 @@ final class RotatedLog {
         return "written to " + name;
     }
 
+    /** True if a copy would be the beginning of a file that stays, with a time of its own. */
+    boolean mayBeBackedUp() {
+        return !isRotating() && kind.form() == null && kind.filesMax() == Integer.MAX_VALUE && kind.changesATick() == 1;
+    }
+
+    /** Somebody keeps a copy of the log under a name like that of a rotated file, and truncates nothing. */
+    String backUp() throws IOException {
+        return "backed up: "
+                + put(log.resolveSibling("app.log." + (20_261_200_000L + changes)), Files.readAllBytes(log));
+    }
+
     /** Takes the next step of a rotation. */
     String rotate() throws IOException {
         if (steps.isEmpty()) {
