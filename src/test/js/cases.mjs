@@ -62,6 +62,31 @@ export async function aFailureSaysWhetherEventsMayBeStored({ append, appendAll, 
   same((await tail(stream, 10, direct)).events.map(event => event.data), ['unanswered']);
 }
 
+export async function onlyAnAcknowledgementIsASuccess({ append, appendAll, tail }, stream, { direct, foreign }) {
+  const via = path => ({ url: `${foreign.url}/${path}` });
+  const unknownStream = await failureOf(append(stream, 'moved', via(301)));
+  same([unknownStream.stored, unknownStream.message.includes('redirected')], ['no', true]);
+  await append(stream, 'kept', via(308));
+  for (const moved of [await failureOf(append(stream, 'moved', via(301))), await failureOf(appendAll(stream, ['moved'], via(303)))]) {
+    same([moved.stored, moved.message.includes(`redirected to ${direct.url}`)], ['no', true]);
+  }
+  for (const path of ['json', 'html']) {
+    const failure = await failureOf(append(stream, 'swallowed', via(path)));
+    same([failure.stored, failure.retryable], ['unknown', false]);
+  }
+  same((await tail(stream, 10, direct)).events.map(event => event.data), ['kept']);
+}
+
+export async function optionsThatFetchRefusesFailAtOnce({ append, tail }, stream, { direct }) {
+  const urls = [direct.url.replace('//', '//user:secret@'), direct.url.replace('http', 'ftp'), 'http://user:secret@'];
+  const tokens = ['secret€', 'secret\nline', 'secret\x01'];
+  for (const bad of [...urls.map(url => ({ url })), ...tokens.map(token => ({ ...direct, token }))]) {
+    for (const failure of [await failureOf(append(stream, 1, bad)), await failureOf(tail(stream, 1, bad))]) {
+      same([failure.stored, failure.retryable, failure.message.includes('secret')], ['no', false, false]);
+    }
+  }
+}
+
 export async function waitBeginsWithTheFirstEvent({ appendAll, follow }, stream, { direct }) {
   same((await watch(follow, stream, () => {}, direct).reaches('ended')).status, 404);
   const got = [];

@@ -32,6 +32,7 @@ const BROWSER_CONNECTIONS = 6;
 const STUCK_MS = 2_000;
 const PROBLEM = 'urn:tidemark:problem:';
 const NO_CONNECTION = `${PROBLEM}too_many_event_streams`;
+const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
 
 /**
  * Calls `onEvent` for each event of a stream, in order, each one once. Goes on after the last event whenever the connection breaks or the
@@ -250,7 +251,7 @@ async function store(stream, type, encode, { url, token, deadlineMs = APPEND_DEA
       try {
         const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil((body?.length ?? 0) / SLOW_CHARS_PER_MS));
         const headers = { 'Content-Type': type, ...identity };
-        return await (await ask(address, token, { method: 'POST', headers, body, signal, keepalive })).json();
+        return await acknowledgementIn(await ask(address, token, { method: 'POST', headers, body, signal, keepalive }));
       } catch (failure) {
         if (mayHaveStored(failure)) stored = 'unknown';
         if (failure.type === `${PROBLEM}too_many_producers` && identity && stored === 'no') {
@@ -273,6 +274,25 @@ async function store(stream, type, encode, { url, token, deadlineMs = APPEND_DEA
   } finally {
     producer?.release();
   }
+}
+
+/**
+ * Status 200 alone proves nothing: after a redirect with 301, 302 or 303, fetch sends a GET, and another server may accept anything.
+ *
+ * @param {Response} answer to an append, with a status of success
+ * @returns {Promise<object>} the server's acknowledgement; rejects if the answer isn't one
+ */
+async function acknowledgementIn(answer) {
+  const text = await answer.text();
+  let fields;
+  try {
+    fields = JSON.parse(text);
+  } catch (cut) {
+    if (/json/.test(answer.headers.get('Content-Type'))) throw cut;
+  }
+  if (typeof fields?.first === 'string' && typeof fields.last === 'string' && fields.count > 0) return fields;
+  const stored = answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown';
+  throw Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored });
 }
 
 /**
@@ -395,7 +415,14 @@ async function fetchUnlessStuck(address, request) {
 
 function addressOf(url = HOME, stream, path, query = {}) {
   if (!url) throw new TypeError("the option 'url' is missing: the address of the server");
-  const address = new URL(`v1/streams/${encodeURIComponent(stream)}/${path}`, url.endsWith('/') ? url : url + '/');
+  const below = `v1/streams/${encodeURIComponent(stream)}/${path}`;
+  let address;
+  try {
+    address = new URL(below, url.endsWith('/') ? url : url + '/');
+  } catch {
+    // The original error may quote a password.
+    throw unusable(NO_URL);
+  }
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) address.searchParams.set(name, value);
   }
@@ -427,18 +454,40 @@ function tell(callback, ...what) {
   }
 }
 
+/**
+ * @param {string} message never quotes an option, which may hold a secret
+ * @returns {TypeError} the failure of a request that can't be sent
+ */
+function unusable(message) {
+  return Object.assign(new TypeError(message), { retryable: false, stored: 'no' });
+}
+
+/**
+ * @param {Response} answer
+ * @returns {string} the end of a message, which names a redirect; empty if there was none
+ */
+function redirectOf(answer) {
+  return answer.redirected ? `; the request was redirected to ${answer.url}, so correct the option 'url'` : '';
+}
+
 /** Sends a request. Throws an error with the fields of the server's problem if it is refused. */
 async function ask(address, token, request) {
+  // fetch refuses these with the same error as a broken connection.
+  if (!/^https?:$/.test(address.protocol)) throw unusable(NO_URL);
+  if (address.username || address.password) throw unusable("the option 'url' has a user or a password; use the option 'token'");
+  if (/[^\t -~\x80-\xff]/.test(`${token}`.replace(/[\r\n\t ]+$/, ''))) throw unusable("the option 'token' has characters that no token has");
   const headers = { ...request.headers, ...(token && { Authorization: `Bearer ${token}` }) };
   // A proxy that decodes %2F and tidies the path makes another name of one like 'a/' or 'a/../b'. This header lets the server notice.
   const name = address.pathname.split('/').at(-2);
   if (/(^|%2F)\.{0,2}(%2F|$)/.test(name)) headers['Tidemark-Stream'] = name;
-  const answer = await fetchUnlessStuck(address, { ...request, headers });
+  const answer = await fetchUnlessStuck(address, { ...request, headers }).catch(failure => {
+    throw failure?.cause?.message === 'bad port' ? unusable(`fetch refuses port ${address.port}; let the server use another`) : failure;
+  });
   if (answer.ok) return answer;
   const problem = { status: answer.status, ...await answer.json().catch(() => ({})) };
   const seconds = Number(answer.headers.get('Retry-After'));
   if (seconds > 0 && request.method === 'POST') problem.retry_after_ms ??= seconds * 1_000;
-  throw Object.assign(new Error(problem.detail ?? `status ${answer.status} of ${address}`), problem);
+  throw Object.assign(new Error((problem.detail ?? `status ${answer.status} of ${address}`) + redirectOf(answer)), problem);
 }
 
 // The two ways to follow. Each gives the text of every message to `receive`, calls `lost` once the connection has ended, unless it was cut, and

@@ -3,8 +3,11 @@ package dev.tidemark.server;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +37,7 @@ class JavaScriptIT {
     private static final List<String> EVERYWHERE = List.of(
             "retriesStoreOnce",
             "aFailureSaysWhetherEventsMayBeStored",
+            "optionsThatFetchRefusesFailAtOnce",
             "waitBeginsWithTheFirstEvent",
             "theCursorWaitsForTheHandler",
             "eachEventIsHandledOnceOverCutsAndRejections",
@@ -44,6 +48,7 @@ class JavaScriptIT {
             List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
 
     private static FrontProxy cutting;
+    private static HttpServer foreign;
 
     @TempDir
     Path dir;
@@ -91,11 +96,27 @@ class JavaScriptIT {
         cutting = new FrontProxy(SERVER::url);
         Random random = new Random(1);
         cutting.cutAfter(() -> random.nextInt(2_000, 12_000));
+        foreign = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        foreign.createContext("/", JavaScriptIT::answerAsAnotherServer);
+        foreign.start();
+    }
+
+    /** The path begins with a status, for a redirect to the server, or with the kind of a body that comes with status 200. */
+    private static void answerAsAnotherServer(HttpExchange exchange) throws IOException {
+        String[] path = exchange.getRequestURI().getRawPath().split("/", 3);
+        boolean redirects = path[1].startsWith("3");
+        exchange.getResponseHeaders().add("Location", SERVER.url() + "/" + path[2]);
+        exchange.getResponseHeaders().add("Content-Type", "text/" + path[1]);
+        exchange.sendResponseHeaders(redirects ? Integer.parseInt(path[1]) : 200, 0);
+        exchange.getResponseBody()
+                .write((path[1].equals("json") ? "{\"count\":1}" : "<p>").getBytes(StandardCharsets.UTF_8));
+        exchange.close();
     }
 
     @AfterAll
     static void close() throws IOException {
         cutting.close();
+        foreign.stop(0);
         CHROMIUM.close();
     }
 
@@ -105,6 +126,9 @@ class JavaScriptIT {
         JsonObject servers = JsonObject.of(
                 "direct", JsonObject.of("url", SERVER.url()), "lossy", lossy.options(), "mute", mute.options());
         servers.put("cutting", JsonObject.of("url", cutting.url()));
+        servers.put(
+                "foreign",
+                JsonObject.of("url", "http://127.0.0.1:" + foreign.getAddress().getPort()));
         return "import * as library from '" + library + "';\n" + Files.readString(Path.of("src/test/js/cases.mjs"))
                 + """
                 for (const run of %s) {
@@ -129,11 +153,14 @@ class JavaScriptIT {
 
     @Test
     void inNode() throws Exception {
+        // A redirect between other origins hides a page's origin, so the server refuses it there.
+        List<String> cases = Stream.concat(EVERYWHERE.stream(), Stream.of("onlyAnAcknowledgementIsASuccess"))
+                .toList();
         try (Dropping lossy = new Dropping(4);
                 Dropping mute = new Dropping(1);
-                LineProgram node = node(program(libraryAsFile(), "node-", EVERYWHERE, lossy, mute))) {
+                LineProgram node = node(program(libraryAsFile(), "node-", cases, lossy, mute))) {
             node.awaitEnd();
-            assertEquals(EVERYWHERE, node.lines());
+            assertEquals(cases, node.lines());
         }
     }
 
@@ -167,6 +194,18 @@ class JavaScriptIT {
         try (LineProgram node = node(example.replace("'tidemark'", "'" + libraryAsFile() + "'"))) {
             node.await("two events", program -> program.lines().size() >= 2);
             assertEquals(List.of("{ order: 17 }", "{ order: 18 }"), node.lines());
+        }
+    }
+
+    @Test
+    void theManualsExampleForNodeRuns() throws Exception {
+        String example = Files.readString(Path.of("docs/javascript.md"))
+                .split("```js\n")[2]
+                .split("```")[0];
+        try (LineProgram node = node(
+                example.replace("./tidemark.mjs", libraryAsFile()).replace("http://127.0.0.1:8440", SERVER.url()))) {
+            node.await("an event", program -> !program.lines().isEmpty());
+            assertEquals(List.of("{ order: 17 }"), node.lines());
         }
     }
 
