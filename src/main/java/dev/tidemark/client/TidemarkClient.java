@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
+import dev.tidemark.client.wire.UserInfo;
 import java.io.InputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -53,6 +54,8 @@ public final class TidemarkClient {
 
     /** Settings of a client. One thread. */
     public static final class Builder {
+        private static final String TOKEN = "[\\x21-\\x7e]+";
+
         private final URI base;
         private @Nullable String token;
         private @Nullable HttpClient httpClient;
@@ -61,12 +64,15 @@ public final class TidemarkClient {
         private Predicate<TidemarkException> retryIf = failed -> true;
 
         private Builder(String url) {
-            String message = "'" + url + "' isn't a URL such as http://127.0.0.1:8440";
+            String message = "'" + UserInfo.hidden(url) + "' isn't a URL such as http://127.0.0.1:8440";
             try {
-                base = new URI(url.replaceAll("/+$", ""));
+                base = new URI(UserInfo.removed(url).replaceAll("/+$", ""));
             } catch (URISyntaxException e) {
-                throw new IllegalArgumentException(message, e);
+                // The cause would quote the URL.
+                throw new IllegalArgumentException(message + ": " + e.getReason());
             }
+            String password = UserInfo.password(url);
+            token = password.matches(TOKEN) ? password : null;
             boolean isHttp = "http".equals(base.getScheme()) || "https".equals(base.getScheme());
             boolean hasHost = base.getHost() != null || Http.hostWithUnderscore(base) != null;
             if (isHttp && !hasHost && String.valueOf(base.getRawAuthority()).contains("_")) {
@@ -77,9 +83,9 @@ public final class TidemarkClient {
             }
         }
 
-        /** Sets the token, which is sent as {@code Authorization: Bearer …}. */
+        /** Sets the token, which is sent as {@code Authorization: Bearer …}. The default is the URL's password, if it has one. */
         public Builder token(String token) {
-            if (!token.matches("[\\x21-\\x7e]+")) {
+            if (!token.matches(TOKEN)) {
                 throw new IllegalArgumentException("the token has characters that no token has");
             }
             this.token = token;

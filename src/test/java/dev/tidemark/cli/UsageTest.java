@@ -34,6 +34,8 @@ class UsageTest {
         read s --limit x                       | --limit: 'x' isn't a whole number from 0
         read s --url ftp://x                   | --url: 'ftp://x' isn't a URL
         read s --url http://x?y                | --url: 'http://x?y' isn't a URL
+        read s --url ftp://u:secret@x          | --url: 'ftp://***@x' isn't a URL
+        read s --url http://u:se/cret@x        | --url: 'http://***@x' isn't a URL
         read s --url :                         | --url: ':' isn't a URL
         append s --whole --envelopes           | --whole and --envelopes exclude each other
         append s --type text/plain             | --type needs --whole

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.client.TidemarkException.Stored;
+import java.net.http.HttpClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -236,6 +237,39 @@ class ProducerIT {
         assertEquals(
                 "application/vnd.tidemark.events+ndjson",
                 server.requests().get(0).contentType());
+    }
+
+    @Test
+    void aRedirectIsNoSuccessEvenIfItIsFollowed() {
+        Answer moved = new Answer(301, "text/html", "", Map.of("Location", server.url() + "/moved"), false);
+        answers(moved, moved, Answer.json(200, "{\"events\":[],\"next\":null,\"complete\":true}"));
+        TidemarkException end = assertThrows(TidemarkException.class, () -> producer.append(NewEvent.json("1")));
+        assertEquals(List.of(301, Stored.NO), List.of(end.status(), end.stored()));
+
+        HttpClient follows = HttpClient.newBuilder()
+                .followRedirects(HttpClient.Redirect.ALWAYS)
+                .build();
+        Producer led = TidemarkClient.builder(server.url())
+                .httpClient(follows)
+                .build(time)
+                .producer("s");
+        assertEquals(
+                TidemarkException.NOT_UNDERSTOOD,
+                assertThrows(TidemarkException.class, () -> led.append(NewEvent.json("1")))
+                        .type());
+    }
+
+    @Test
+    void thePasswordOfAUrlIsTheTokenAndIsNeverShown() {
+        answers(STORED, STORED);
+        String url = server.url().replace("//", "//any:se%2Fc+ret@");
+        TidemarkClient client = TidemarkClient.builder(url).build(time);
+        client.producer("s").append(NewEvent.json("1"));
+        TidemarkClient.builder(url).token("given").build(time).producer("s").append(NewEvent.json("1"));
+        assertEquals(
+                List.of("Bearer se/c+ret", "Bearer given"),
+                server.requests().stream().map(FakeServer.Request::token).toList());
+        assertEquals(server.url(), client.toString());
     }
 
     @Test

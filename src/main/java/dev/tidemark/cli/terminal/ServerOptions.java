@@ -2,6 +2,7 @@ package dev.tidemark.cli.terminal;
 
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.wire.UserInfo;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.function.Function;
@@ -19,7 +20,9 @@ public final class ServerOptions {
             names = "--url",
             scope = ScopeType.INHERIT,
             paramLabel = "URL",
-            description = "Where the server is (default: ${DEFAULT-VALUE}; also TIDEMARK_URL).",
+            // The help doesn't quote the variable, which may have a password.
+            description =
+                    "Where the server is (default: TIDEMARK_URL, or http://127.0.0.1:8440). A password in it is taken as the token.",
             defaultValue = "${env:TIDEMARK_URL:-http://127.0.0.1:8440}")
     private String url = "";
 
@@ -59,7 +62,8 @@ public final class ServerOptions {
         try {
             builder = TidemarkClient.builder(url).httpClient(new LeanHttpClient(CONNECT_WITHIN));
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage("--url: '" + Problem.quote(url) + "' isn't a URL such as http://127.0.0.1:8440");
+            throw CommandFailure.usage(
+                    "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");
         }
         String given = token == null ? System.getenv("TIDEMARK_TOKEN") : token;
         try {
