@@ -42,8 +42,8 @@ final class StreamList {
                 stream.text("live_events", "-"),
                 stream.text("archived_events", "-"),
                 known ? size(bytes) : "-",
-                age(stream, "earliest"),
-                age(stream, "tail"),
+                age(stream, stream.text("earliest", "")),
+                age(stream, newest(stream)),
                 rate(stream));
     }
 
@@ -64,10 +64,24 @@ final class StreamList {
         return String.format(Locale.ROOT, unit == 0 || number >= 100 ? "%.0f %s" : "%.1f %s", number, UNITS.get(unit));
     }
 
-    /** The time since an event that the stream names; -1 if there is none, or if its id isn't a time. */
+    /** Id of the newest event. The tail is no event if the stream ends with a loss. */
+    private static String newest(JsonFields stream) {
+        String tail = stream.text("tail", "");
+        byte[] losses = stream.raw("losses");
+        return losses == null
+                ? tail
+                : JsonFields.elements(losses).stream()
+                        .map(JsonFields::of)
+                        .filter(loss -> tail.equals(loss.text("to")))
+                        .map(loss -> loss.text("from", ""))
+                        .findFirst()
+                        .orElse(tail);
+    }
+
+    /** The time since the event with this id; -1 if there is none, or if its id isn't a time. */
     private long sinceMs(JsonFields stream, String event) {
         Generation generation = Generation.parseOrNull(stream.text("generation", ""));
-        Position position = generation == null ? null : generation.idOrNull(stream.text(event, ""));
+        Position position = generation == null ? null : generation.idOrNull(event);
         return position == null || !position.hasTime() ? -1 : Math.max(0, nowMs - position.ms());
     }
 
@@ -88,7 +102,7 @@ final class StreamList {
      * shows those that aren't archived yet, which tell no rate.
      */
     private String rate(JsonFields stream) {
-        long sinceMs = sinceMs(stream, "first_live");
+        long sinceMs = sinceMs(stream, stream.text("first_live", ""));
         Generation generation = Generation.parseOrNull(stream.text("generation", ""));
         return sinceMs < 0 || generation == null || generation.isAdopted()
                 ? "-"

@@ -288,6 +288,11 @@ class FoldCycle {
                     stream.name(),
                     hole.ordinals().isCounted() ? hole.ordinals().count() : "an unknown number of",
                     stream.id().generation().idText(hole.after()));
+        } else if (hole.ordinals().count() == 1 && hole.ordinals().first() == stream.passedOver(hole.stripe())) {
+            LOG.warn(
+                    "stripe {}: the archive has a gap after {}, because events from before the start may be lost",
+                    stream.stripe(hole.stripe()),
+                    hole.after());
         } else {
             LOG.error(
                     "stripe {}: events #{} are lost: neither memory nor Redis has them",

@@ -130,6 +130,27 @@ class BackupIT {
     }
 
     @Test
+    void theGapAfterARestoreCountsAsNoEvent() {
+        JsonObject seam = second.api().seam("once");
+        assertEquals(1, seam.getJsonArray("losses").size(), seam::encode);
+        assertEquals(
+                List.of(1L, 0L, 0L),
+                Stream.of("appended", "live_events", "fold_lag_ms")
+                        .map(seam::getLong)
+                        .toList());
+        String notes =
+                Command.against(second.url(), "export", "once").succeeded().err();
+        assertTrue(notes.contains("events are missing") && !notes.contains("acceptance window"), notes);
+        // LIVE, NEWEST and TOTAL of a stream that has only the gap.
+        String[] empty = Command.against(second.url(), "streams", "--total").succeeded().lines().stream()
+                .filter(line -> line.startsWith("empty "))
+                .findFirst()
+                .orElseThrow()
+                .split(" +");
+        assertEquals(List.of("0", "-", "0"), List.of(empty[1], empty[6], empty[8]));
+    }
+
+    @Test
     void anExportGoesOnAfterARefusalAndACutPage() throws IOException {
         Deque<String> answers = new ConcurrentLinkedDeque<>(List.of(
                 "{}",

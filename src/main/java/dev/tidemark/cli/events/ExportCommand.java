@@ -54,7 +54,7 @@ public final class ExportCommand implements Runnable {
     private String stream = "";
 
     private long printed;
-    /** Id of the last event that was printed. */
+    /** Highest id that was printed, of an event or as the end of a gap. */
     private String last = "";
 
     public ExportCommand(Terminal terminal) {
@@ -103,13 +103,18 @@ public final class ExportCommand implements Runnable {
             printed++;
         }
         if (!events.isEmpty()) {
-            last = JsonFields.of(events.get(events.size() - 1)).text("id", "");
+            reached(JsonFields.of(events.get(events.size() - 1)).text("id", ""));
         }
         gaps.forEach(this::printGap);
         return page.text("next");
     }
 
+    private void reached(String id) {
+        last = id.compareTo(last) > 0 ? id : last;
+    }
+
     private void printGap(byte[] gap) {
+        reached(JsonFields.of(gap).text("to", ""));
         terminal.print(ExportNotes.gap(gap) + "\n");
         terminal.note("events are missing: " + new String(gap, StandardCharsets.UTF_8));
     }

@@ -69,7 +69,7 @@ public final class SeamRead {
             // These are events that the archive doesn't have yet. The user's Redis is no concern of the seam.
             first = first(snapshot, watermark);
         }
-        long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(snapshot, live);
+        long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(source, snapshot, live);
         long archivedEvents = archive.events();
         return new Seam(
                 earliest(archive, first),
@@ -80,7 +80,7 @@ public final class SeamRead {
                 liveEvents,
                 archivedEvents,
                 // The ordinals of adopted events jump after a loss of unknown size.
-                isAdopted ? archivedEvents + liveEvents : snapshot.lastOrdinal(),
+                isAdopted ? archivedEvents + liveEvents : snapshot.lastOrdinal() - passedOver(source, snapshot, false),
                 liveBytes(snapshot, live),
                 archive.bytes(),
                 archive.newestFileBytes(),
@@ -103,10 +103,27 @@ public final class SeamRead {
         return Slice.count(snapshot.after(watermark, Integer.MAX_VALUE, Long.MAX_VALUE));
     }
 
-    private static long liveEvents(StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
-        return live == null
-                ? snapshot.count()
-                : live.events() + Math.max(0, snapshot.lastOrdinal() - live.lastOrdinal());
+    /**
+     * Number of ordinals that stand for a possible loss at the start, and so for no event.
+     *
+     * @param onlyLast true for those that no event follows
+     */
+    private static long passedOver(StreamSource source, StreamSnapshot snapshot, boolean onlyLast) {
+        long count = 0;
+        for (int i = 0; i < snapshot.stripes().size(); i++) {
+            long ordinal = source.stream().passedOver(i);
+            long last = snapshot.stripes().get(i).lastOrdinal();
+            count += ordinal > 0 && (onlyLast ? ordinal == last : ordinal <= last) ? 1 : 0;
+        }
+        return count;
+    }
+
+    private static long liveEvents(StreamSource source, StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
+        if (live == null) {
+            return snapshot.count();
+        }
+        long ordinals = live.events() + Math.max(0, snapshot.lastOrdinal() - live.lastOrdinal());
+        return Math.max(0, ordinals - passedOver(source, snapshot, true));
     }
 
     /** The last estimate of Redis, plus the payloads since. */
@@ -140,6 +157,10 @@ public final class SeamRead {
         List<Slice> unfolded = snapshot.after(watermark, 1, 1);
         long oldestMs = Math.max(Math.max(watermark.ms(), firstLive.ms()), EventId.EPOCH_MS);
         if (snapshot.covers(watermark)) {
+            if (snapshot.countAfter(watermark) == 0) {
+                // The tail is the end of a loss, which only the next event takes into the archive.
+                return 0;
+            }
             // If no event above W is final, all of them are still being sorted, above the frontier.
             oldestMs = unfolded.isEmpty()
                     ? Math.max(oldestMs, snapshot.frontier().ms())
