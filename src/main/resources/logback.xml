@@ -16,6 +16,8 @@
   <logger name="io.vertx.redis.client.impl.RedisConnectionManager" level="OFF"/>
   <!-- A connection that comes while the edge closes is reset: that is all it says, at length. -->
   <logger name="io.netty.bootstrap.ServerBootstrap" level="ERROR"/>
+  <!-- Without a network interface, Netty names its channels by random bytes, which serves as well. -->
+  <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="console"/>
   </root>

@@ -83,7 +83,7 @@ final class ServerMetrics extends Meters {
                 KeeperGroup::timesRefused);
         gauge(
                 "tidemark.memory.bytes",
-                "Heap bytes of timelines and of appends under way",
+                "Heap bytes of events in memory and of appends under way",
                 keepers,
                 KeeperGroup::memoryBytes);
     }
@@ -115,7 +115,7 @@ final class ServerMetrics extends Meters {
     private void folds() {
         histogram("tidemark_fold_seconds", "Time of a fold that archived events", parts.fold.figures.times);
         counter("tidemark.fold.failures", "Folds that failed", parts.fold.figures, figures -> figures.failures());
-        counter("tidemark.folded.events", "Events archived and forced", parts.fold.figures, all -> all.foldedEvents());
+        counter("tidemark.folded.events", "Events archived, with fsync", parts.fold.figures, all -> all.foldedEvents());
         counter(
                 "tidemark.trimmed.events",
                 "Entries trimmed from live logs",
