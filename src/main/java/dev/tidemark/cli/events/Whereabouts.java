@@ -236,7 +236,8 @@ final class Whereabouts {
     List<LogFile> copiesOfCurrent() throws IOException {
         List<LogFile> copies = new ArrayList<>();
         for (LogFile file : rest) {
-            if (isOfTheLogsKind(file) && isCopyOfCurrent(file)) {
+            // A file of only NULs may be the beginning of the next copy.
+            if (isOfTheLogsKind(file) && isCopyOfCurrent(file) && file.end().start() < file.size()) {
                 copies.add(file);
             }
         }
