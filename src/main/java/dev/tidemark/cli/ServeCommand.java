@@ -69,7 +69,7 @@ final class ServeCommand implements Runnable {
         Configuration configuration;
         try {
             configuration = ConfigurationLoader.load(
-                    config, System.getenv(), flags(), new Configuration.Start(standby, takePrefix, 0));
+                    config, System.getenv(), flags(), new Configuration.Start(standby, takePrefix));
         } catch (ConfigurationException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }

@@ -55,16 +55,16 @@ public final class NodeHealth implements Health {
 
     @Override
     public List<Check> checks() {
-        Map<String, List<Check>> ofShards = new LinkedHashMap<>();
+        Map<String, List<Check>> byName = new LinkedHashMap<>();
         served.forEach((shard, backend) -> {
             for (Check check : backend.health().checks()) {
                 String detail = check.detail().isEmpty() ? "" : "shard " + shard + ": " + check.detail();
-                ofShards.computeIfAbsent(check.name(), name -> new ArrayList<>())
+                byName.computeIfAbsent(check.name(), name -> new ArrayList<>())
                         .add(new Check(check.name(), check.status(), detail, check.sinceMs()));
             }
         });
         Map<String, Check> worst = new LinkedHashMap<>();
-        ofShards.forEach((name, checks) -> worst.put(name, worst(checks)));
+        byName.forEach((name, checks) -> worst.put(name, worst(checks)));
         for (String name : List.of("redis", "fold", "disk", "keepers")) {
             worst.putIfAbsent(name, new Check(name, Status.OK, "", cluster.sinceMs()));
         }

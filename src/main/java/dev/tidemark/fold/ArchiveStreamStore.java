@@ -40,21 +40,18 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     private final StreamRecords records;
     private final LiveLogAdmin liveLog;
     private final FoldWorkers fold;
-    private final @Nullable ObjIntConsumer<StreamId> removeCopy;
+    private final ObjIntConsumer<StreamId> removed;
     /** Records of streams by incarnation. A record decides the roll period and the settings of its archive. */
     private final Map<StreamId, StreamRecord> known = new ConcurrentHashMap<>();
 
-    /**
-     * @param removeCopy takes a deleted stream with its number of stripes, removes its copy some time, and then calls {@link #dropTombstone}; null
-     *     if no copy needs the tombstone
-     */
+    /** @param removed is told, on the stream's lane, of each deleted stream of which only the tombstone is left, with its number of stripes */
     public ArchiveStreamStore(
             Archive archive,
             StreamRecords records,
             LiveLogAdmin liveLog,
             FoldWorkers fold,
-            @Nullable ObjIntConsumer<StreamId> removeCopy) {
-        this.removeCopy = removeCopy;
+            ObjIntConsumer<StreamId> removed) {
+        this.removed = removed;
         this.archive = archive;
         this.records = records;
         this.liveLog = liveLog;
@@ -333,11 +330,7 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
                 .compose(quiet -> liveLog.delete(stream, stripes))
                 .compose(deleted -> fold.of(stream).exclusively(stream, () -> {
                     archive.delete(stream);
-                    if (removeCopy == null) {
-                        records.remove(stream);
-                    } else {
-                        removeCopy.accept(stream, stripes);
-                    }
+                    removed.accept(stream, stripes);
                     known.remove(stream);
                     fold.of(stream).forget(stream);
                     return stream;

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
@@ -48,11 +49,12 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
             StripeAppender.Connector connector,
             ArchivedState archive,
             IdReservation reservation,
-            KeeperLimits limits) {
+            KeeperLimits limits,
+            MemoryPool pool) {
         this.vertx = vertx;
         this.callers = CallerContext.of(vertx);
         this.clock = clock;
-        this.memory = new MemoryBudget(limits.memoryBytesMax());
+        this.memory = new MemoryBudget(limits.memoryBytesMax(), pool);
         for (int i = 0; i < count; i++) {
             keepers.add(
                     new KeeperVerticle(new Keeper(clock, connector, archive, reservation, limits, memory, counters)));
@@ -61,6 +63,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
 
     /** Starts the keepers; completes when all are connected, fails if one can't connect now. */
     public Future<Void> start() {
+        memory.join();
         return Future.all(keepers.stream()
                         .map(keeper -> vertx.deployVerticle(keeper, new DeploymentOptions()))
                         .toList())
@@ -69,6 +72,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
 
     /** Stops all keepers and their connections. */
     public Future<Void> stop() {
+        memory.leave();
         return Future.join(keepers.stream()
                         .map(KeeperVerticle::deploymentID)
                         .map(id -> id == null ? Future.<Void>succeededFuture() : vertx.undeploy(id))
@@ -274,7 +278,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
 
     /** Heap bytes of all timelines, and of the appends on their way to them. */
     public long memoryBytes() {
-        return memory.bytes();
+        return memory.ownBytes();
     }
 
     /** The obstacle to a keeper's connection; empty if all are connected. */

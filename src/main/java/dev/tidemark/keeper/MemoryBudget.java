@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The room that the appends of all keepers share: our own memory ({@code memory.max}), the memory of Redis, and the disk under Redis. A
  * client that takes much is refused first, so others still find room. Any thread.
  *
- * <p>Our memory holds timelines, and appends under way. The last eighth is a reserve. Memory is freed as soon as the reserve is touched. In
+ * <p>Our memory is shared with the other shards of the process. It holds timelines, and appends under way. The last eighth is a reserve. Memory is freed as soon as the reserve is touched. In
  * the second half of the reserve, a stripe may hold at most as much as is left.
  *
  * <p>Redis and the disk are checked now and then. Between two checks of Redis, a stripe may add at most as much as is left at that moment.
@@ -26,6 +26,7 @@ public final class MemoryBudget {
 
     private final long bytesMax;
     private final long reserve;
+    private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
 
     /** The free bytes that the last check found, less those sent since. Each check sets a new object. */
@@ -36,6 +37,11 @@ public final class MemoryBudget {
     private volatile long provisionalBytesMax = Long.MAX_VALUE;
 
     MemoryBudget(long bytesMax) {
+        this(bytesMax, new MemoryPool());
+    }
+
+    MemoryBudget(long bytesMax, MemoryPool pool) {
+        this.pool = pool;
         this.bytesMax = bytesMax;
         this.reserve = bytesMax / RESERVE_PART;
     }
@@ -46,13 +52,28 @@ public final class MemoryBudget {
         bytes.addAndGet(difference);
     }
 
-    long bytes() {
+    /** From now on, the other shards count our bytes. */
+    void join() {
+        pool.join(bytes);
+    }
+
+    void leave() {
+        pool.leave(bytes);
+    }
+
+    /** The bytes of this shard. */
+    long ownBytes() {
         return bytes.get();
+    }
+
+    /** The bytes of all shards. */
+    long bytes() {
+        return bytes.get() + pool.bytesBesides(bytes);
     }
 
     /** Free bytes; 0 if the bound is exceeded. */
     long left() {
-        return Math.max(0, bytesMax - bytes.get());
+        return Math.max(0, bytesMax - bytes());
     }
 
     /**
@@ -60,7 +81,7 @@ public final class MemoryBudget {
      * when half of the bound is free, because otherwise it never could.
      */
     public boolean hasRoomFor(long more, long held) {
-        long now = bytes.get();
+        long now = bytes();
         return now + more <= bytesMax - reserve / 2
                 || held + more <= bytesMax - now
                 || (more > bytesMax / 2 && now <= bytesMax / 2);
@@ -73,7 +94,7 @@ public final class MemoryBudget {
 
     /** Number of bytes that must be freed before {@code more} may come, with the reserve kept free; 0 or less if none. */
     long surplus(long more) {
-        return bytes.get() + more - (bytesMax - reserve);
+        return bytes() + more - (bytesMax - reserve);
     }
 
     // ---- Redis, and the disk under Redis ----

@@ -1,6 +1,8 @@
 package dev.tidemark.server;
 
 import dev.tidemark.cluster.ClusterIdentity;
+import dev.tidemark.cluster.HeartbeatThread;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.Node;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
@@ -14,10 +16,15 @@ import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.shard.DataLock;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.HostAndPort;
@@ -31,7 +38,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node of a cluster: servers for the shards that it owns, a port for clients, and one for other nodes. */
+/** A node of a cluster: the shards that it owns, a port for clients, and one for other nodes. */
 final class ClusterNode implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
     private static final long LOOK_MS = 20;
@@ -41,7 +48,7 @@ final class ClusterNode implements Service {
     private static final long SHARDS_NS = 10_000_000_000L;
 
     private final Vertx vertx;
-    private final Vertx forHeartbeats = Server.vertx(1);
+    private final Vertx forHeartbeats;
     private final Configuration configuration;
     private final Clock clock;
 
@@ -57,11 +64,13 @@ final class ClusterNode implements Service {
     /** The reason why other nodes can't trust this one; empty if they can. */
     private volatile String untrusted = "";
 
-    ClusterNode(Vertx vertx, Configuration configuration, Clock clock) {
+    /** @param forHeartbeats an instance with one event loop; closed with the node */
+    ClusterNode(Vertx vertx, Vertx forHeartbeats, Configuration configuration, Clock clock) {
+        this.forHeartbeats = forHeartbeats;
         this.vertx = vertx;
         this.configuration = configuration;
         this.clock = clock;
-        shards = new LocalShards(vertx, configuration, clock);
+        shards = new NodeShards(vertx, configuration, clock).newHost();
         steps = new StartSteps(vertx);
         callers = CallerContext.of(vertx);
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
@@ -90,14 +99,23 @@ final class ClusterNode implements Service {
 
     @Override
     public Future<Void> start() {
-        return steps.start(() -> DataLock.take(vertx, configuration, steps)
+        return steps.start(() -> DataLock.take(
+                        vertx,
+                        configuration.get(ConfigurationKey.DATA),
+                        configuration.start().standby(),
+                        steps)
                 .map(steps.next("warming up"))
-                .compose(locked -> shards.rehearse(locked.id()))
+                .compose(locked -> warmUp(locked.id()))
                 .compose(steps::unlessStopping)
-                .compose(rehearsed -> HeartbeatThread.start(forHeartbeats, vertx))
+                .compose(warm -> HeartbeatThread.start(forHeartbeats, vertx))
                 .map(steps.next("joining the cluster in Redis and in the tier"))
                 .compose(this::newNode)
                 .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports))));
+    }
+
+    private Future<Void> warmUp(String name) {
+        return vertx.executeBlocking(Executors.callable(shards::lookAtDisk))
+                .compose(looked -> ShardWarmUp.run(vertx, configuration, name, clock));
     }
 
     @Override
@@ -112,7 +130,8 @@ final class ClusterNode implements Service {
 
     private Future<Node> newNode(HeartbeatThread heartbeat) {
         RedisAddress address = RedisAddress.parse(configuration.get(ConfigurationKey.REDIS_URL));
-        RedisSettings settings = LiveLogParts.settings(configuration, address);
+        RedisSettings settings =
+                new ShardSettings(configuration).redis(address, configuration.get(ConfigurationKey.REDIS_PREFIX));
         RedisSettings redis = settings.withKeys(settings.keys().inOneSlot());
         RedisClusterTable table = new RedisClusterTable(vertx, redis, clock);
         steps.undoBy(table::close);
@@ -178,7 +197,7 @@ final class ClusterNode implements Service {
     }
 
     private <T> Future<T> inTier(Callable<T> step) {
-        return TierParts.onWorker(vertx, step)
+        return TierStart.onWorker(vertx, step)
                 .recover(failure ->
                         Future.failedFuture(new StartException("tier.url: " + failure.getMessage(), failure)));
     }
@@ -217,7 +236,8 @@ final class ClusterNode implements Service {
                 .compose(open -> {
                     steps.undoBy(() -> callers.here(node.leave()));
                     node.start();
-                    watchFiles(ports.edges);
+                    ports.edges.watchFiles(steps::areStopping, shards::lookAtDisk);
+                    HeapReturn.every(configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER));
                     return shardsAreServed(node, clock.monotonicNs() + SHARDS_NS);
                 });
     }
@@ -260,18 +280,6 @@ final class ClusterNode implements Service {
                     checked.succeeded() ? "" : String.valueOf(checked.cause().getMessage());
             later(TRUST_LOOK_MS, () -> watchTrust(trust).onFailure(failure -> LOG.error("{}", failure.getMessage())));
         });
-    }
-
-    private void watchFiles(Edges edges) {
-        later(
-                Edges.FILES_LOOK_MS,
-                () -> vertx.executeBlocking(
-                                Executors.callable(() -> {
-                                    shards.lookAtDisk();
-                                    edges.lookAtFiles();
-                                }),
-                                false)
-                        .onComplete(looked -> watchFiles(edges)));
     }
 
     /** Runs a task after a pause, unless the node is stopping by then. Its workers end before its timers do. */

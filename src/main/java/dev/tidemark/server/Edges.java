@@ -13,13 +13,16 @@ import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
+import dev.tidemark.read.Reads;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.ScanCursors;
+import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.stream.Streams;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
@@ -38,8 +41,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,10 +75,11 @@ public final class Edges {
     private static final int CONNECTIONS_MIN = 100;
 
     /** Pause between two calls of {@link #lookAtFiles}. */
-    static final long FILES_LOOK_MS = 1_000;
+    private static final long FILES_LOOK_MS = 1_000;
 
     private static final String OLD_CERTIFICATE = "the old certificate stays in force";
 
+    private static final String LOOPBACK = "127.0.0.1";
     private static final int FREE_PORT_TRIES = 100;
     /** Time for which a node that stops keeps idle connections, so that their next answers can say that they are the last. */
     private static final long NODE_PART_MS = 1_000;
@@ -123,10 +129,6 @@ public final class Edges {
     /** Reads tokens and keys, and checks those of TLS. Blocks. */
     static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
         checkTls(vertx, configuration);
-        if (configuration.start().isShard() && !configuration.isOpen()) {
-            // The node checks the tokens of clients. A shard's start must not wait for an issuer.
-            return AccessControl.closed(vertx, clock);
-        }
         URI keys = configuration.jwtKeys();
         int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
         JwtOptions jwt = keys == null
@@ -147,6 +149,11 @@ public final class Edges {
         return access.warnings();
     }
 
+    /** The token with which the server calls itself. */
+    String ownToken() {
+        return access.ownToken;
+    }
+
     /** The port that the edges listen on; 0 before that. */
     int port() {
         return edges.isEmpty() ? 0 : edges.get(0).port();
@@ -157,7 +164,7 @@ public final class Edges {
         return Collections.unmodifiableList(edges);
     }
 
-    Future<Void> deploy(Assembly parts, Backend backend) {
+    Future<Void> deploy(Backend backend, Streams streams) {
         HttpOptions options;
         RespOptions respOptions;
         try {
@@ -175,9 +182,19 @@ public final class Edges {
         deployments.add(deployHttp(Runtime.getRuntime().availableProcessors(), backend, null, options, connections));
         if (respOptions != null) {
             Connections respConnections = new Connections(respMax, waiting, events);
-            deployments.addAll(deployResp(parts, respOptions, respConnections));
+            deployments.addAll(deployResp(backend.reads(), streams, respOptions, respConnections));
         }
         return Future.all(deployments).mapEmpty();
+    }
+
+    /** Opens a free port on loopback, without TLS. */
+    Future<Void> deployOnLoopback(Backend backend) {
+        try {
+            HttpOptions options = httpOptions(configuration).forNodes(LOOPBACK, freePort(LOOPBACK), false);
+            return deployHttp(1, backend, null, options, new Connections(CONNECTIONS_MIN, waiting, events));
+        } catch (IOException e) {
+            return Future.failedFuture(e);
+        }
     }
 
     /** Opens one of a node's two ports, on each of its event loops. */
@@ -199,10 +216,11 @@ public final class Edges {
         return Future.all(deployments).mapEmpty();
     }
 
-    private List<Future<String>> deployResp(Assembly parts, RespOptions options, Connections connections) {
+    private List<Future<String>> deployResp(
+            Reads reads, Streams streams, RespOptions options, Connections connections) {
         RespEdge.Parts shared = new RespEdge.Parts(
-                parts.reads,
-                parts.streams,
+                reads,
+                streams,
                 access,
                 connections,
                 limits,
@@ -339,10 +357,31 @@ public final class Edges {
     }
 
     /**
+     * Looks at the files again and again, on a worker, until the server stops. Its workers end before its timers do.
+     *
+     * @param alsoLook another look at the disk, in the same beat
+     */
+    void watchFiles(BooleanSupplier stopping, Runnable alsoLook) {
+        Beats.next(vertx.getOrCreateContext(), FILES_LOOK_MS, () -> {
+            if (stopping.getAsBoolean()) {
+                return;
+            }
+            Runnable look = () -> {
+                alsoLook.run();
+                lookAtFiles();
+            };
+            vertx.executeBlocking(Executors.callable(look), false)
+                    .onFailure(
+                            failure -> LOG.warn("tokens and certificates can't be read again: {}", failure.toString()))
+                    .onComplete(looked -> watchFiles(stopping, alsoLook));
+        });
+    }
+
+    /**
      * Reads tokens and certificates again if they have changed on disk. While certificate and key don't fit together, the old ones stay in
      * force. Blocks.
      */
-    void lookAtFiles() {
+    private void lookAtFiles() {
         access.look();
         boolean changed = false;
         for (ChangedText file : certificates) {

@@ -8,9 +8,7 @@ import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -19,9 +17,8 @@ import java.util.function.Consumer;
  * of them. The start of the server sees that the archive is newer than the rest, and announces what may have been lost since the backup.
  */
 public final class OfflineRestore {
-    private static final String UNFINISHED = "archive.part";
     /** Everything that an interrupted restore leaves in the directory. */
-    private static final Set<String> LEFT_BEHIND = Set.of("lock", "id", "archive", UNFINISHED);
+    private static final Set<String> LEFT_BEHIND = Set.of("lock", "id", "archive", DataDirectory.UNFINISHED_ARCHIVE);
 
     private OfflineRestore() {}
 
@@ -40,29 +37,9 @@ public final class OfflineRestore {
             throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
-            write(data, unfinished -> new Restore(backup, report, Clock.system(), progress).run(unfinished));
+            data.fillArchive(unfinished -> new Restore(backup, report, Clock.system(), progress).run(unfinished));
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** Writes archives to a directory. */
-    interface Archives {
-        void write(Path directory) throws IOException;
-    }
-
-    /** Gives a data directory its archives, all in one step. */
-    static void write(DataDirectory data, Archives archives) throws IOException {
-        Path unfinished = data.path().resolve(UNFINISHED);
-        Disk.deleteTree(unfinished);
-        Disk.createDirectories(unfinished);
-        try {
-            archives.write(unfinished);
-            Files.delete(data.archive());
-            Files.move(unfinished, data.archive(), StandardCopyOption.ATOMIC_MOVE);
-            Disk.REAL.forceDirectory(data.path());
-        } finally {
-            Disk.deleteTree(unfinished);
         }
     }
 

@@ -7,6 +7,9 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
+import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.shard.Shard;
+import dev.tidemark.shard.state.LiveLogParts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -63,8 +66,8 @@ public final class Server {
                 + (configuration.isNode() ? 0 : Runtime.getRuntime().availableProcessors() + LOOPS_BESIDES));
         this.configuration = configuration;
         this.service = configuration.isNode()
-                ? new ClusterNode(vertx, configuration, clock)
-                : new Lifecycle(vertx, configuration, clock);
+                ? new ClusterNode(vertx, vertx(1), configuration, clock)
+                : new SingleServer(vertx, configuration, clock);
     }
 
     /**
@@ -114,7 +117,7 @@ public final class Server {
 
     /** The version in the jar's manifest. */
     public static String version() {
-        return Objects.requireNonNullElse(Server.class.getPackage().getImplementationVersion(), "(not from a jar)");
+        return ProcessMetrics.version();
     }
 
     /** Begins the log with the facts that everybody asks for first. {@link LiveLogParts} adds those about Redis. */
@@ -130,7 +133,7 @@ public final class Server {
     }
 
     /** Makes event loops. */
-    static Vertx vertx(int loops) {
+    private static Vertx vertx(int loops) {
         // Read files from the class path as they are. Vert.x would unpack them to a temporary folder, which a kill
         // leaves behind.
         VertxOptions options = new VertxOptions()
@@ -163,9 +166,9 @@ public final class Server {
         return message == null ? cause.toString() : message;
     }
 
-    /** The parts of the server, for tests that put something of their own beside them. */
-    Assembly parts() {
-        return Objects.requireNonNull(((Lifecycle) service).parts, "the server isn't ready");
+    /** The shard of a single server, for tests that put something of their own beside it. */
+    Shard shard() {
+        return ((SingleServer) service).shard();
     }
 
     /** URL of the server. */

@@ -87,7 +87,7 @@ public final class BackupCheck {
 
     /** True if the store belongs to a shard of a cluster, which needn't have any stream. */
     public boolean isOfShard() throws IOException {
-        return TierOwner.isOfShard(store);
+        return TierOwner.wasAppointed(store);
     }
 
     private Checked check(Backed stream) throws IOException {

@@ -248,7 +248,7 @@ public final class Restore {
             StreamRecord record = present.apply(record(entry.getValue()));
             if (!record.deleted()) {
                 SegmentChain segments = SegmentChain.of(
-                                parts.getOrDefault(entry.getKey(), List.of()), listing.ofShard())
+                                parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog())
                         .behind(pruned.getOrDefault(entry.getKey(), Position.ZERO));
                 long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
                 Position needed = new Position(Math.max(0, fromMs), 0);

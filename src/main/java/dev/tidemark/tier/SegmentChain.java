@@ -28,10 +28,10 @@ record SegmentChain(List<Part> parts, Position skipped) {
     record Part(ObjectStore.Stored object, Range range) {}
 
     /**
-     * @param ofShard true if all owners had the same live log. An older epoch then counts where newer ones have nothing, because an owner may
+     * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have nothing, because an owner may
      *     have trimmed by that segment before a shorter one arrived. Single servers may have different events, which must not be mixed.
      */
-    static SegmentChain of(Collection<Part> all, boolean ofShard) {
+    static SegmentChain of(Collection<Part> all, boolean sameLiveLog) {
         Deque<Part> left = new ArrayDeque<>(all.stream()
                 .sorted(Comparator.comparing(part -> part.range.after()))
                 .toList());
@@ -49,7 +49,8 @@ record SegmentChain(List<Part> parts, Position skipped) {
                 here.add(left.remove());
             }
             Part next = here.remove();
-            if ((ofShard || next.range.epoch() >= epoch) && next.range.through().isAfter(at)) {
+            if ((sameLiveLog || next.range.epoch() >= epoch)
+                    && next.range.through().isAfter(at)) {
                 chain.add(next);
                 at = next.range.through();
                 epoch = next.range.epoch();

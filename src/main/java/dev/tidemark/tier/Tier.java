@@ -21,7 +21,8 @@ public final class Tier {
 
     private final TierIndex index = new TierIndex();
     private final SegmentCache cache;
-    private final boolean ofShard;
+    /** True if readers see no watermark above S, because the next owner has only the tier. */
+    private final boolean showsOnlyCopied;
     /** Name of the file in the data directory that tells that only the tier has older events. */
     public static final String NEEDED = "needs-tier";
 
@@ -52,7 +53,7 @@ public final class Tier {
             Supplier<Collection<TierUpload.Source>> sources,
             Consumer<StreamId> moved,
             Clock clock) {
-        ofShard = owner.isOfShard();
+        showsOnlyCopied = owner.isAppointed();
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
@@ -83,6 +84,6 @@ public final class Tier {
                 cache,
                 stream.generation(),
                 stripes == 1 ? 0 : -1,
-                () -> ofShard ? safe(stream) : Position.MAX);
+                () -> showsOnlyCopied ? safe(stream) : Position.MAX);
     }
 }

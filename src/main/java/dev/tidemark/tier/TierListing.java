@@ -6,15 +6,15 @@ import java.util.List;
 /**
  * The objects of all streams in a tier, as one listing found them.
  *
- * @param ofShard true if the tier belongs to a shard; see {@link SegmentChain#of}
+ * @param sameLiveLog true if all owners had the same live log, as those in a cluster have; see {@link SegmentChain#of}
  */
-public record TierListing(List<ObjectStore.Stored> objects, boolean ofShard) {
+public record TierListing(List<ObjectStore.Stored> objects, boolean sameLiveLog) {
     /** Lists a tier of any kind. Blocks. */
     static TierListing of(ObjectStore store) throws IOException {
-        return of(store, TierOwner.isOfShard(store));
+        return of(store, TierOwner.wasAppointed(store));
     }
 
-    static TierListing of(ObjectStore store, boolean ofShard) throws IOException {
-        return new TierListing(FormatMark.checked(store.list(StreamObjects.ROOT)), ofShard);
+    static TierListing of(ObjectStore store, boolean sameLiveLog) throws IOException {
+        return new TierListing(FormatMark.checked(store.list(StreamObjects.ROOT)), sameLiveLog);
     }
 }

@@ -121,7 +121,7 @@ final class TierObjects {
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
             SegmentChain segments =
-                    SegmentChain.of(all, owner.isOfShard()).behind(pruned.getOrDefault(stream, Position.ZERO));
+                    SegmentChain.of(all, owner.isAppointed()).behind(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
             Set<Part> used = new HashSet<>(segments.parts());
             for (Part one : all) {
@@ -186,7 +186,7 @@ final class TierObjects {
 
     /** Begins the removal of a deleted stream. */
     void bury(StreamId stream) throws IOException {
-        records.bury(stream, owner.isOfShard());
+        records.bury(stream, owner.isAppointed());
         index.forget(stream);
         feet.remove(StreamObjects.of(stream));
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class TierOwner {
     private static final Logger LOG = LoggerFactory.getLogger(TierOwner.class);
     private static final String OWNERS = "owner/";
-    private static final Pattern OF_SHARD = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
+    private static final Pattern APPOINTED = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
     private static final String STOPPED = "-stopped";
@@ -36,7 +36,8 @@ public final class TierOwner {
     private final String server;
     private final Path data;
     private final long shardEpoch;
-    private final boolean ofShard;
+    /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */
+    private final boolean appointed;
 
     /** Name of our object; empty before {@link #begin}. */
     private String name = "";
@@ -56,23 +57,23 @@ public final class TierOwner {
      */
     public TierOwner(ObjectStore store, String id, long shardEpoch, Path data) {
         this.store = store;
-        this.ofShard = shardEpoch > 0;
+        this.appointed = shardEpoch > 0;
         this.shardEpoch = shardEpoch;
         this.server = server(id);
         this.data = data;
     }
 
     private String server(String id) {
-        return ofShard ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
+        return appointed ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
     }
 
-    boolean isOfShard() {
-        return ofShard;
+    boolean isAppointed() {
+        return appointed;
     }
 
     /** True if the last owner of a store was a shard's server. */
-    static boolean isOfShard(ObjectStore store) throws IOException {
-        return OF_SHARD.matcher(last(claims(store))).matches();
+    static boolean wasAppointed(ObjectStore store) throws IOException {
+        return APPOINTED.matcher(last(claims(store))).matches();
     }
 
     /** True once a {@link #check} has found a later claim. Any thread. */
@@ -82,13 +83,13 @@ public final class TierOwner {
 
     /** Lists the tier for a restore. Uploads go on from the same listing, so that a segment that arrives late can't put S above W. */
     public TierListing listForRestore() throws IOException {
-        restored = TierListing.of(store, ofShard);
+        restored = TierListing.of(store, appointed);
         return restored;
     }
 
     /** The listing that uploads go on from. */
     TierListing listForUploads() throws IOException {
-        TierListing listing = restored == null ? TierListing.of(store, ofShard) : restored;
+        TierListing listing = restored == null ? TierListing.of(store, appointed) : restored;
         restored = null;
         return listing;
     }
@@ -101,7 +102,7 @@ public final class TierOwner {
 
     /** The shard's epoch in the claim that {@link #newest} has found; 0 if that isn't the claim of a shard. */
     public long newestShardEpoch() {
-        Matcher claim = OF_SHARD.matcher(last(claims));
+        Matcher claim = APPOINTED.matcher(last(claims));
         return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }
 
@@ -156,7 +157,7 @@ public final class TierOwner {
      */
     long begin(String newest) throws IOException {
         if (name.isEmpty() || !newest.equals(name)) {
-            if (ofShard) {
+            if (appointed) {
                 throw lostTo(newest);
             }
             String outdated = whyOutdated();
@@ -192,7 +193,7 @@ public final class TierOwner {
     /** Notes in the data directory of a single server that it has owned a tier, for {@link #whyOutdated}. */
     void remember() {
         try {
-            if (!ofShard) {
+            if (!appointed) {
                 Disk.replace(data.resolve(OWNED), server + "\n", true);
             }
         } catch (IOException e) {
@@ -212,7 +213,7 @@ public final class TierOwner {
             fenced = true;
             throw lostTo(last);
         }
-        if (ofShard && !last.equals(name)) {
+        if (appointed && !last.equals(name)) {
             throw lostTo(last);
         }
     }
@@ -222,6 +223,6 @@ public final class TierOwner {
                 claim.isEmpty()
                         ? "the tier is empty: perhaps its disk isn't mounted"
                         : "another server has taken the tier over (" + claim + "): nothing more is copied"
-                                + (ofShard ? "" : "; give each server a prefix of its own"));
+                                + (appointed ? "" : "; give each server a prefix of its own"));
     }
 }

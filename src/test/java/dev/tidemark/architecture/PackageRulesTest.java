@@ -16,11 +16,17 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.keeper.append.ProducerHistory;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.source.RedisSources;
+import dev.tidemark.shard.state.ShardState;
+import dev.tidemark.shard.state.TakeOver;
 import java.util.Set;
 
 /** The package table of ARCHITECTURE.md, who owns what, and who may ask for the time. */
@@ -81,13 +87,26 @@ class PackageRulesTest {
     static final ArchRule ARCHIVE = mayUse("archive");
 
     @ArchTest
-    static final ArchRule TIER = mayUse("tier", "archive");
+    static final ArchRule TIER = mayUse("tier", "archive", "stream");
 
     @ArchTest
     static final ArchRule KEEPER = mayUse("keeper", "stream", "livelog");
 
     @ArchTest
-    static final ArchRule ADOPT = mayUse("adopt", "stream", "livelog");
+    static final ArchRule ADOPT = mayUse("adopt", "stream", "livelog", "keeper", "archive", "read");
+
+    /** Only {@code adopt.sources} connects adoption with the rest. The logic stays behind its ports. */
+    @ArchTest
+    static final ArchRule ADOPTION_ITSELF_USES_ONLY_PORTS = noClasses()
+            .that()
+            .resideInAPackage("dev.tidemark.adopt")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    "dev.tidemark.keeper..",
+                    "dev.tidemark.archive..",
+                    "dev.tidemark.read..",
+                    "dev.tidemark.livelog.*..");
 
     @ArchTest
     static final ArchRule INGEST = mayUse("ingest", "stream");
@@ -114,7 +133,23 @@ class PackageRulesTest {
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");
 
     @ArchTest
-    static final ArchRule CLUSTER = mayUse("cluster", "livelog", "tier", "http", "ingest", "read", "retention");
+    static final ArchRule SHARD = mayUse(
+            "shard",
+            "stream",
+            "livelog",
+            "archive",
+            "tier",
+            "keeper",
+            "adopt",
+            "ingest",
+            "fold",
+            "retention",
+            "read",
+            "http");
+
+    @ArchTest
+    static final ArchRule CLUSTER =
+            mayUse("cluster", "shard", "archive", "keeper", "livelog", "tier", "http", "ingest", "read", "retention");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");
@@ -123,14 +158,23 @@ class PackageRulesTest {
     static final ArchRule JUNIT = mayUse("junit", "server", "client");
 
     /**
-     * A package inside a package is private to it. {@code server} may see everything, because it puts the parts together, and {@code cli}
+     * A package inside a package is private to it. {@code server} and {@code shard} may see everything, because they put the parts together, and {@code cli}
      * and {@code junit} what belongs to the two that they stand on. {@code event} is the language of all.
      */
     @ArchTest
     static final ArchRule INNER_PACKAGES_ARE_PRIVATE = classes()
             .should(new ArchCondition<>("keep out of others' inner packages") {
-                private static final Set<Class<?>> SEEN_BY_ALL =
-                        Set.of(StreamArchive.class, ArchiveCheck.class, Disk.class, ProducerHistory.class);
+                private static final Set<Class<?>> SEEN_BY_ALL = Set.of(
+                        StreamArchive.class,
+                        ArchiveCheck.class,
+                        Disk.class,
+                        ProducerHistory.class,
+                        DataDirectory.class,
+                        ReservationFile.class, ReservationFile.Reservation.class,
+                        TakeOver.class,
+                        ShardState.class,
+                        RedisAddress.class,
+                        RedisSources.class);
 
                 @Override
                 public void check(JavaClass user, ConditionEvents events) {
@@ -150,7 +194,7 @@ class PackageRulesTest {
 
                 private static boolean maySee(String user, String used) {
                     return user.equals(used)
-                            || user.equals("server")
+                            || Set.of("server", "shard").contains(user)
                             || used.equals("event")
                             || Set.of("cli", "junit").contains(user)
                                     && Set.of("server", "client").contains(used);

@@ -70,7 +70,7 @@ final class SimulatedServer {
         connect();
     }
 
-    /** {@code Lifecycle.isFenced}. */
+    /** {@code SingleServer.isFenced}. */
     boolean isFenced() {
         return taken || tierTaken;
     }
@@ -96,25 +96,25 @@ final class SimulatedServer {
 
     // ---- the start
 
-    /** The steps of {@code Lifecycle.start} behind the claim, each false if the start fails. None counts on the replica to have the claim. */
+    /** The steps of {@code SingleServer.start} behind the claim, each false if the start fails. None counts on the replica to have the claim. */
     List<BooleanSupplier> startSteps() {
         return List.of(this::seeTierOwner, this::restore, this::lookAtTier);
     }
 
-    /** {@code ShardData.claimTier}, up to the answer of Redis. */
+    /** {@code TakeOver.claimTier}, up to the answer of Redis. */
     boolean seeTierOwner() {
         tierEpochSeen = shard.tier.newest();
         return open;
     }
 
-    /** The rest of {@code ShardData.fill}. */
+    /** The rest of {@code TakeOver.fill}. */
     boolean restore() {
         tier = shard.tier.succeed(tierEpochSeen, epoch, node);
         watermark = shard.tier.through();
         return true;
     }
 
-    /** {@code TierParts.firstLook}, which goes on from the listing of the restore. */
+    /** {@code TierSync.firstLook}, which goes on from the listing of the restore. */
     boolean lookAtTier() {
         appends = checkTier();
         if (appends) {

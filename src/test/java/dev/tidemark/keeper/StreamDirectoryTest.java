@@ -20,8 +20,8 @@ class StreamDirectoryTest {
 
     private static StreamDirectory directory(Map<Setting, Long> defaults) {
         FakeClock clock = FakeClock.atStart();
-        KeeperGroup noKeepers =
-                new KeeperGroup(null, clock, 0, null, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000));
+        KeeperGroup noKeepers = new KeeperGroup(
+                null, clock, 0, null, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         return new StreamDirectory(
                 noKeepers,
                 null,

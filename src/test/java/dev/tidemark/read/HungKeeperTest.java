@@ -23,6 +23,7 @@ import dev.tidemark.keeper.FakeAcknowledged;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperLimits;
+import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.NoSources;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.StreamStore;
@@ -100,7 +101,14 @@ class HungKeeperTest {
             }
         };
         keepers = new KeeperGroup(
-                vertx, clock, 4, liveLog, nothing, reservation, KeeperLimits.of(256 << 20, 64 << 20, 60_000));
+                vertx,
+                clock,
+                4,
+                liveLog,
+                nothing,
+                reservation,
+                KeeperLimits.of(256 << 20, 64 << 20, 60_000),
+                new MemoryPool());
         directory = new StreamDirectory(
                 keepers,
                 new Store(),

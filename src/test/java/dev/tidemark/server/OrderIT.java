@@ -35,7 +35,7 @@ class OrderIT {
 
     private final Vertx vertx = Vertx.vertx();
     private final SteppingClock clock = new SteppingClock(System.nanoTime());
-    private Lifecycle server = new Lifecycle(vertx, configuration(folder), clock);
+    private SingleServer server = new SingleServer(vertx, configuration(folder), clock);
 
     /** A wall clock that steps by up to 300 ms to either side many times a second; its monotonic time is the system's. */
     private static final class SteppingClock implements Clock {
@@ -72,7 +72,7 @@ class OrderIT {
 
     @BeforeEach
     void start() throws Exception {
-        server = new Lifecycle(vertx, configuration(Files.createTempDirectory(folder, "data")), clock);
+        server = new SingleServer(vertx, configuration(Files.createTempDirectory(folder, "data")), clock);
         done(server.start());
     }
 

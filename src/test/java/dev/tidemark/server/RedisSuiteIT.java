@@ -17,6 +17,7 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -67,15 +68,15 @@ class RedisSuiteIT {
     }
 
     /** A port for Redis clients that shows what Redis still has. */
-    private int port(Assembly parts, PlainRedis redis) throws Exception {
-        StillInRedis view = new StillInRedis(redis, parts.reads);
+    private int port(ShardFigures parts, PlainRedis redis) throws Exception {
+        StillInRedis view = new StillInRedis(redis, parts.reads());
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(256 << 20, () -> Long.MAX_VALUE, clock);
         int port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         view.reads(),
-                        view.streams(parts.streams),
+                        view.streams(parts.streams()),
                         AccessControl.open(vertx, clock),
                         new Connections(100, memory, memory),
                         new ClientLimits(100, ClientLimits.NONE, clock),
@@ -89,7 +90,7 @@ class RedisSuiteIT {
     }
 
     /** Waits until a rule has found the key, and its entries are taken in. */
-    private static void poll(Assembly parts, PlainRedis redis, String key) {
+    private static void poll(ShardFigures parts, PlainRedis redis, String key) {
         synchronized (redis) {
             if (!redis.text("TYPE", key).equals("stream")) {
                 return;
@@ -97,8 +98,8 @@ class RedisSuiteIT {
         }
         StreamName name = new StreamName(key);
         while (true) {
-            LiveStream stream = parts.streams.find(name);
-            if (stream != null && await(parts.sources.poll(stream))) {
+            LiveStream stream = parts.streams().find(name);
+            if (stream != null && await(parts.sources().poll(stream))) {
                 return;
             }
             Waiting.ms(1);
@@ -114,7 +115,9 @@ class RedisSuiteIT {
             assertEquals("OK", forPolls.text("SELECT", DATABASE));
             Server server = server(redis);
             try (RedisSwitch both = new RedisSwitch(
-                    redis.port(), port(server.parts(), forView), key -> poll(server.parts(), forPolls, key))) {
+                    redis.port(),
+                    port(server.shard().figures(), forView),
+                    key -> poll(server.shard().figures(), forPolls, key))) {
                 Path log = dir.resolve("tests");
                 Process tests = new ProcessBuilder(
                                 "./runtest",

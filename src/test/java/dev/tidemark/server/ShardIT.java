@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
@@ -20,9 +21,11 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
@@ -36,7 +39,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -90,6 +92,7 @@ class ShardIT {
 
     /** One node, which hosts shard 0 once that is started. */
     private final class Host {
+        final NodeShards node;
         final LocalShards shards;
         Api api;
 
@@ -109,14 +112,19 @@ class ShardIT {
                             ConfigurationKey.TIER_URL,
                             data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
-            shards = new LocalShards(vertx, configuration, clock);
+            node = new NodeShards(vertx, configuration, clock);
+            shards = node.newHost();
             hosts.add(shards);
         }
 
         void start(long epoch) {
             await(shards.start(0, epoch, false));
-            await(shards.server(0).listen());
-            api = new Api(shards.server(0).url());
+            api = new Api("http://127.0.0.1:"
+                    + await(ShardWarmUp.listen(node, shards.server(0))).port());
+        }
+
+        Future<Void> warmUp(String name) {
+            return ShardWarmUp.run(vertx, node.configuration(), name, clock);
         }
 
         Api.Answer archive(String stream, String body) {
@@ -229,7 +237,7 @@ class ShardIT {
     void aLossIsAnnouncedAlsoIfTheTierHasNoEventYet() throws IOException {
         Host old = owner(1);
         assertEquals(201, old.api.put("orders", "{}").status());
-        await(old.shards.server(0).flush());
+        await(old.shards.server(0).shard().handOver().flush());
         Host next = owner(2);
         assertEquals(List.of(), next.api.events(Api.stream("orders") + "/events"), "a take-over alone is no loss");
         String lost = next.produce(0, "1").json().getString("last");
@@ -266,8 +274,8 @@ class ShardIT {
         assertEquals(201, old.produce(1, "2").status());
         unused = redis.ask("RENAME", "older", key);
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        Assembly parts = Objects.requireNonNull(old.shards.server(0).parts);
-        Awaitility.await().until(() -> Objects.requireNonNull(parts.tier).hasUrgent());
+        TierSync tier = old.shards.server(0).shard().figures().tier();
+        Awaitility.await().until(tier::hasUrgent);
 
         if (tierIsBack) {
             Files.move(data.resolve("away"), data.resolve("tier"));
@@ -295,7 +303,7 @@ class ShardIT {
     void aFlushBringsEverythingIntoTheTier() throws IOException {
         Host host = owner(1);
         String last = host.produce(0, "1").json().getString("last");
-        await(host.shards.server(0).flush());
+        await(host.shards.server(0).shard().handOver().flush());
         assertEquals(last, host.api.watermark("orders"));
     }
 
@@ -438,7 +446,7 @@ class ShardIT {
         old.envelope("sorted", "time", beforeMs);
         old.envelope("imported", "id", EventId.of(new Position(beforeMs, 0)).toString());
         // The second flush has a deadline, and so gets little to do.
-        await(old.shards.server(0).flush());
+        await(old.shards.server(0).shard().handOver().flush());
         await(old.shards.flush(0));
         await(old.shards.stop(0, true));
 
@@ -471,7 +479,7 @@ class ShardIT {
         String last = owner(1).produce(0, "1").json().getString("last");
         var unused = redis.ask("CONFIG", "SET", "maxmemory", "1");
         Host next = new Host("next");
-        await(next.shards.rehearse("next"));
+        await(next.warmUp("next"));
         next.start(2);
         assertEquals(last, next.api.fold("orders").json().getString("watermark"));
     }
@@ -479,7 +487,7 @@ class ShardIT {
     @Test
     void aRehearsalLeavesNothingInRedis() throws IOException {
         settings.put("TIDEMARK_STREAMS_AUTO_CREATE", "false");
-        await(new Host("new").shards.rehearse("new"));
+        await(new Host("new").warmUp("new"));
         String keys = redis.ask("KEYS", "*").toString();
         assertFalse(keys.contains("rehearsal"), keys);
     }
@@ -571,12 +579,12 @@ class ShardIT {
     void aLateReadOpensNoFileOfALostShard() throws IOException {
         Host old = owner(1);
         assertEquals(201, old.archive("orders", "1").status());
-        Assembly parts = old.shards.server(0).parts;
+        Shard shard = old.shards.server(0).shard();
         StreamArchive archive =
-                parts.store.archive(parts.streams.find(new StreamName("orders")).id());
+                shard.archive(shard.streams().find(new StreamName("orders")).id());
         await(old.shards.stop(0, false));
         assertThrows(ArchiveException.class, () -> archive.read(Position.ZERO, Position.MAX, 1, 1));
-        assertEquals(0, parts.found.archive().openCount());
+        assertEquals(0, shard.figures().archive().openCount());
     }
 
     private Path preparedRecord(String stream) throws IOException {

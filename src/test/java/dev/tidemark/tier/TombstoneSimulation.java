@@ -102,7 +102,7 @@ final class TombstoneSimulation implements Simulation {
         remove(id);
     }
 
-    /** {@code TierParts.purge}. */
+    /** {@code TierSync.purge}. */
     private void remove(StreamId id) {
         String failing = random.nextBoolean() ? "none" : STEPS_OF_A_REMOVAL.get(random.nextInt(4));
         store.fails = (kind, name) -> {
@@ -127,7 +127,7 @@ final class TombstoneSimulation implements Simulation {
         }
     }
 
-    /** {@code ShardData.fill}. */
+    /** {@code TakeOver.fill}. */
     private void takeOver() throws IOException {
         TierOwner owner = new TierOwner(store, "node", ++epoch, UNUSED);
         owner.succeed(owner.newest());

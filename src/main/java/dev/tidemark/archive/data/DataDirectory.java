@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * holds the directory's random name. Other users of the machine can't look into the directory. All calls block.
  */
 public final class DataDirectory implements AutoCloseable {
+    /** The folder that {@link #fillArchive} writes to, and that an interrupted call leaves behind. */
+    public static final String UNFINISHED_ARCHIVE = "archive.part";
+
     private static final String LOCK = "lock";
     private static final String ID = "id";
     private static final String RESERVATION = "reservation";
@@ -292,6 +296,26 @@ public final class DataDirectory implements AutoCloseable {
     /** Root of the archives. */
     public Path archive() {
         return path.resolve(ARCHIVE);
+    }
+
+    /** Writes archives to a directory. */
+    public interface Archives {
+        void write(Path directory) throws IOException;
+    }
+
+    /** Gives a new data directory its archives, all in one step. */
+    public void fillArchive(Archives archives) throws IOException {
+        Path unfinished = path().resolve(UNFINISHED_ARCHIVE);
+        Disk.deleteTree(unfinished);
+        Disk.createDirectories(unfinished);
+        try {
+            archives.write(unfinished);
+            Files.delete(archive());
+            Files.move(unfinished, archive(), StandardCopyOption.ATOMIC_MOVE);
+            Disk.REAL.forceDirectory(path());
+        } finally {
+            Disk.deleteTree(unfinished);
+        }
     }
 
     public ReservationFile reservation() {

@@ -3,12 +3,10 @@ package dev.tidemark.server.config;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.livelog.redis.RedisAddress;
-import dev.tidemark.tier.StoreUrl;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,16 +30,10 @@ public record Configuration(
      *
      * @param standby true to wait for the lock of the data directory instead of refusing
      * @param takePrefix true to take the Redis prefix over from another owner
-     * @param epoch number of this owner of a cluster's shard; 0 for a server of its own
      */
-    public record Start(boolean standby, boolean takePrefix, long epoch) {
+    public record Start(boolean standby, boolean takePrefix) {
         /** Neither flag. */
-        public static final Start NORMAL = new Start(false, false, 0);
-
-        /** True if this is the server of a cluster's shard. */
-        public boolean isShard() {
-            return epoch > 0;
-        }
+        public static final Start NORMAL = new Start(false, false);
     }
 
     /**
@@ -93,60 +85,6 @@ public record Configuration(
     /** True if this process is to be a node of a cluster. */
     public boolean isNode() {
         return textOrNull(ConfigurationKey.CLUSTER_NAME) != null;
-    }
-
-    /**
-     * The configuration for the server of a shard, if this one is that of a node. Each shard has its own Redis prefix, folder in the tier
-     * and data directory. The latter holds nothing that can't be lost, and is new for each owner.
-     */
-    public Configuration ofShard(int shard, long epoch) {
-        Map<ConfigurationKey<?>, Object> own = new HashMap<>(values);
-
-        String name = "shard-" + shard;
-        own.put(ConfigurationKey.CLUSTER_NAME, "none");
-        own.put(ConfigurationKey.DATA, get(ConfigurationKey.DATA).resolve(name).resolve(Long.toString(epoch)));
-        // Clients come through the node. Only rehearsals listen by themselves.
-        List.of(
-                        ConfigurationKey.HTTP_TLS_CERTIFICATE,
-                        ConfigurationKey.HTTP_TLS_KEY,
-                        ConfigurationKey.HTTP_TLS_CLIENT_CA)
-                .forEach(file -> own.put(file, NO_FILE));
-        own.put(ConfigurationKey.HTTP_HOST, "127.0.0.1");
-        own.put(ConfigurationKey.HTTP_PORT, 0);
-        own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + "." + shard + "}");
-        own.put(ConfigurationKey.TIER_URL, StoreUrl.below(get(ConfigurationKey.TIER_URL), name));
-        own.put(ConfigurationKey.TIER_REQUIRED, true);
-        own.put(ConfigurationKey.TIER_UPLOADS_PER_MINUTE, uploadsPerMinuteOfShard());
-        own.put(ConfigurationKey.REDIS_REPLICAS, replicas());
-        own.put(ConfigurationKey.KEEPERS, 1);
-        own.put(ConfigurationKey.MEMORY_MAX, get(ConfigurationKey.MEMORY_MAX) / get(ConfigurationKey.CLUSTER_SHARDS));
-        return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));
-    }
-
-    /** A shard's share of the cluster's uploads, within the limit for one shard. At least 1, or a shard would never be copied. */
-    private int uploadsPerMinuteOfShard() {
-        int share = get(ConfigurationKey.CLUSTER_UPLOADS_PER_MINUTE) / get(ConfigurationKey.CLUSTER_SHARDS);
-        return Math.max(1, Math.min(share, get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE)));
-    }
-
-    /** Number of servers among which the streams are dealt: the shards of a cluster, or 1. */
-    public int servers() {
-        return start().isShard() ? get(ConfigurationKey.CLUSTER_SHARDS) : 1;
-    }
-
-    /**
-     * The configuration for a shard's server that only practises. It has no part in the cluster.
-     *
-     * @param name known to this data directory alone
-     */
-    public Configuration ofRehearsal(String name, long epoch) {
-        Map<ConfigurationKey<?>, Object> own = new HashMap<>(ofShard(0, epoch).values);
-        Path directory = get(ConfigurationKey.DATA).toAbsolutePath().resolve("rehearsal");
-        own.put(ConfigurationKey.DATA, directory.resolve(Long.toString(epoch)));
-        own.put(ConfigurationKey.STREAMS_AUTO_CREATE, true);
-        own.put(ConfigurationKey.TIER_URL, directory.resolve("tier").toUri().toString());
-        own.put(ConfigurationKey.REDIS_PREFIX, "{" + get(ConfigurationKey.REDIS_PREFIX) + ".rehearsal." + name + "}");
-        return new Configuration(own, limits, streamDefaults, new Start(false, true, epoch));
     }
 
     private static void checkCluster(Map<ConfigurationKey<?>, Object> values, boolean ownRedis) {

@@ -6,7 +6,7 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.server.Assembly;
+import dev.tidemark.shard.ShardFigures;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -33,19 +33,19 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
 
     static final AdoptionTotals NONE = new AdoptionTotals(0, 0, Long.MAX_VALUE, 0, List.of(), 0);
 
-    static AdoptionTotals of(Assembly parts, long nowMs) {
+    static AdoptionTotals of(ShardFigures shard, long nowMs) {
         int streams = 0;
         long behind = 0;
         long marginMs = Long.MAX_VALUE;
         long held = 0;
         int troubled = 0;
         List<String> warnings = new ArrayList<>();
-        for (KeeperStream stream : parts.streams.view()) {
+        for (KeeperStream stream : shard.streams().view()) {
             Adoption adoption = stream.adoption();
             if (adoption == null) {
                 continue;
             }
-            AdoptionStatus status = parts.sources.state(stream, adoption);
+            AdoptionStatus status = shard.sources().state(stream, adoption);
             streams++;
             behind += Math.max(0, status.behind());
             marginMs = Math.min(marginMs, status.marginMs());

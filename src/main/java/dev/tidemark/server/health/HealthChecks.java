@@ -4,11 +4,15 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.http.Health;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.server.Assembly;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
+import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
+import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
@@ -25,9 +29,10 @@ public final class HealthChecks implements Health {
     private static final long AHEAD_MS_MAX = 15_000;
 
     private final Vertx vertx;
-    private final Assembly parts;
+    private final ShardFigures shard;
     private final List<String> metricsOf;
     private final Supplier<String> processMetrics;
+    private final Supplier<List<String>> accessWarnings;
     private final Clock clock;
     private final boolean clockIsATests;
     private final BooleanSupplier stopping;
@@ -39,23 +44,24 @@ public final class HealthChecks implements Health {
     private @Nullable ServerMetrics metrics;
 
     /**
-     * @param metricsOf beginnings of the names of streams that have metrics of their own
-     * @param processMetrics gives the figures of the process; none for a shard
+     * @param processMetrics gives the figures of the process; none on a node
+     * @param accessWarnings about tokens, keys and certificates
      */
     public HealthChecks(
             Vertx vertx,
-            Assembly parts,
-            List<String> metricsOf,
+            ShardFigures shard,
+            Configuration configuration,
             Supplier<String> processMetrics,
+            Supplier<List<String>> accessWarnings,
             Clock clock,
-            boolean clockIsATests,
             BooleanSupplier stopping) {
         this.vertx = vertx;
-        this.parts = parts;
-        this.metricsOf = metricsOf;
+        this.shard = shard;
+        this.metricsOf = configuration.get(ConfigurationKey.METRICS_STREAMS);
+        this.accessWarnings = accessWarnings;
         this.processMetrics = processMetrics;
         this.clock = clock;
-        this.clockIsATests = clockIsATests;
+        this.clockIsATests = TestClock.isWanted(configuration);
         this.stopping = stopping;
         this.startedMs = clock.wallMs();
     }
@@ -67,7 +73,7 @@ public final class HealthChecks implements Health {
 
     private synchronized ServerMetrics serverMetrics() {
         if (metrics == null) {
-            metrics = new ServerMetrics(parts, metricsOf);
+            metrics = new ServerMetrics(shard, metricsOf);
         }
         return metrics;
     }
@@ -75,17 +81,18 @@ public final class HealthChecks implements Health {
     @Override
     public List<Check> checks() {
         List<Check> checks = new ArrayList<>(List.of(redis(), fold(), disk(), keepers()));
-        AdoptionTotals adopted = AdoptionTotals.of(parts, clock.wallMs());
-        List<String> warnings = new ArrayList<>(parts.sources.warnings());
+        AdoptionTotals adopted = AdoptionTotals.of(shard, clock.wallMs());
+        List<String> warnings = new ArrayList<>(shard.sources().warnings());
         if (adopted.streams() > 0 || !warnings.isEmpty()) {
             warnings.addAll(adopted.warnings());
             warnings.add(adopted.more() == 0 ? "" : adopted.more() + " more adopted streams have warnings");
             checks.add(warned("adopted", warnings));
         }
-        if (parts.tier != null) {
-            checks.add(warned("tier", List.of(parts.tier.warning())));
+        TierSync tier = shard.tier();
+        if (tier != null) {
+            checks.add(warned("tier", List.of(tier.warning())));
         }
-        List<String> access = parts.accessWarnings();
+        List<String> access = accessWarnings.get();
         if (!access.isEmpty()) {
             checks.add(warned("access", access));
         }
@@ -93,30 +100,30 @@ public final class HealthChecks implements Health {
     }
 
     private Check disk() {
-        DiskWatch.State disk = parts.disk.state();
-        String aside = parts.found.archive().troubles().asideWarning();
+        DiskWatch.State disk = shard.disk().state();
+        String aside = shard.archive().troubles().asideWarning();
         return aside.isEmpty() || disk.status() == Status.FAILING
                 ? check("disk", disk.status(), disk.detail())
                 : warned("disk", List.of(disk.detail(), aside));
     }
 
     private Check redis() {
-        String trouble = parts.keepers.trouble();
+        String trouble = shard.keepers().trouble();
         if (!trouble.isEmpty()) {
             return check("redis", Status.FAILING, trouble);
         }
-        String stuck = parts.keepers.stuck();
+        String stuck = shard.keepers().stuck();
         if (!stuck.isEmpty()) {
             return check("redis", Status.FAILING, stuck);
         }
-        Replicas replicas = parts.found.live().liveLog().replicas;
+        Replicas replicas = shard.live().liveLog().replicas;
         if (replicas.refuseAppends()) {
             return check("redis", Status.FAILING, replicas.trouble());
         }
-        List<String> warnings = new ArrayList<>(parts.found.live().facts().warnings());
+        List<String> warnings = new ArrayList<>(shard.live().facts().warnings());
         warnings.add(replicas.trouble());
-        warnings.add(parts.pressure.isOn() ? parts.pressure.trouble() : "");
-        long quarantined = parts.keepers.quarantined();
+        warnings.add(shard.pressure().isOn() ? shard.pressure().trouble() : "");
+        long quarantined = shard.keepers().quarantined();
         warnings.add(
                 quarantined == 0
                         ? ""
@@ -126,15 +133,18 @@ public final class HealthChecks implements Health {
     }
 
     private Check fold() {
-        List<LiveStream> failing = new ArrayList<>(parts.fold.figures.failing());
-        failing.removeIf(stream -> !parts.fold.status(stream).isFailing());
+        List<LiveStream> failing = new ArrayList<>(shard.fold().figures.failing());
+        failing.removeIf(stream -> !shard.fold().status(stream).isFailing());
         if (failing.isEmpty()) {
-            boolean accounted = parts.audits.mismatches() == 0;
+            boolean accounted = shard.audits().mismatches() == 0;
             return warned(
                     "fold",
                     List.of(
-                            parts.retention.warning(),
-                            accounted ? "" : "events aren't accounted for: " + parts.audits.detail()));
+                            shard.retention().warning(),
+                            accounted
+                                    ? ""
+                                    : "events aren't accounted for: "
+                                            + shard.audits().detail()));
         }
         Check check = new Check("fold", Status.FAILING, unfolded(failing), failingSinceMs(failing));
         last.put("fold", check);
@@ -143,7 +153,7 @@ public final class HealthChecks implements Health {
 
     private long failingSinceMs(List<LiveStream> failing) {
         return failing.stream()
-                .mapToLong(stream -> parts.fold.status(stream).failingSinceMs())
+                .mapToLong(stream -> shard.fold().status(stream).failingSinceMs())
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
@@ -156,7 +166,7 @@ public final class HealthChecks implements Health {
         long oldestMs = Long.MAX_VALUE;
         String example = "";
         for (LiveStream stream : failing) {
-            FoldStatus status = parts.fold.status(stream);
+            FoldStatus status = shard.fold().status(stream);
             Position watermark = status.watermark();
             StreamSnapshot memory = stream.snapshot();
             overRetained += status.overRetained();
@@ -186,15 +196,15 @@ public final class HealthChecks implements Health {
         if (!clock.trouble().isEmpty()) {
             return check("keepers", Status.FAILING, "appends are refused: " + clock.trouble());
         }
-        List<String> warnings = new ArrayList<>(List.of(parts.keepers.brokeDownLately(), clock.doubt()));
-        long aheadMs = parts.found.ids().usedMs() - clock.wallMs();
+        List<String> warnings = new ArrayList<>(List.of(shard.keepers().brokeDownLately(), clock.doubt()));
+        long aheadMs = shard.ids().usedMs() - clock.wallMs();
         if (aheadMs > AHEAD_MS_MAX) {
             warnings.add("ids are " + aheadMs / 1_000 + " s ahead of the clock: it was set back, or was ahead before");
         }
-        String refusing = parts.keepers.refusing();
+        String refusing = shard.keepers().refusing();
         warnings.add(refusing.isEmpty() ? "" : "appends are refused: " + refusing);
-        parts.streams.conflicts().stream().findFirst().ifPresent(conflict -> {
-            int more = parts.streams.conflicts().size() - 1;
+        shard.streams().conflicts().stream().findFirst().ifPresent(conflict -> {
+            int more = shard.streams().conflicts().size() - 1;
             warnings.add(conflict + (more > 0 ? "; so do " + more + " more streams" : ""));
         });
         warnings.add(clockIsATests ? TestClock.what() : "");

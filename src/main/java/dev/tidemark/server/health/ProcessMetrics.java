@@ -4,7 +4,6 @@ import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.runtime.DurationHistogram;
-import dev.tidemark.server.Server;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -20,6 +19,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -83,7 +83,7 @@ public final class ProcessMetrics extends Meters {
 
     private void process() {
         series.answers("tidemark_http_requests", "Answers to HTTP requests", edges);
-        series.info("tidemark_build", "Version of the server", Labels.of("version", Server.version()));
+        series.info("tidemark_build", "Version of the server", Labels.of("version", version()));
         List<MeterBinder> binders = List.of(
                 new JvmMemoryMetrics(),
                 new JvmGcMetrics(),
@@ -104,5 +104,11 @@ public final class ProcessMetrics extends Meters {
         return edges.stream()
                 .mapToLong(edge -> figure.applyAsLong(edge.followFigures()))
                 .sum();
+    }
+
+    /** The version in the jar's manifest. */
+    public static String version() {
+        return Objects.requireNonNullElse(
+                ProcessMetrics.class.getPackage().getImplementationVersion(), "(not from a jar)");
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.server.health;
 
 import dev.tidemark.adopt.Adopter;
+import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -8,9 +9,10 @@ import dev.tidemark.read.ReadFigures;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.runtime.DurationHistogram;
-import dev.tidemark.server.AdoptedSources;
-import dev.tidemark.server.Assembly;
+import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.tier.TierFigures;
+import dev.tidemark.tier.sync.TierSync;
 import io.micrometer.core.instrument.Tags;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.LinkedHashMap;
@@ -24,7 +26,7 @@ import java.util.function.Supplier;
  */
 final class ServerMetrics extends Meters {
 
-    private final Assembly parts;
+    private final ShardFigures shard;
 
     private final List<String> streamsChosen;
     /** Result of the last walk over all streams. */
@@ -33,27 +35,28 @@ final class ServerMetrics extends Meters {
     private volatile AdoptionTotals adopted = AdoptionTotals.NONE;
 
     /** @param streamsChosen beginnings of the names of streams that have series of their own */
-    ServerMetrics(Assembly parts, List<String> streamsChosen) {
-        this.parts = parts;
+    ServerMetrics(ShardFigures shard, List<String> streamsChosen) {
+        this.shard = shard;
 
         this.streamsChosen = streamsChosen;
 
-        appends(parts.keepers);
-        redis(parts.found.live().liveLog());
+        appends(shard.keepers());
+        redis(shard.live().liveLog());
         folds();
-        reads(parts.reads);
-        followers(parts.reads);
+        reads(shard.reads());
+        followers(shard.reads());
         streams();
-        adopted(parts.sources);
-        if (parts.tier != null) {
-            tier(parts.tier.figures());
+        adopted(shard.sources());
+        TierSync tier = shard.tier();
+        if (tier != null) {
+            tier(tier.figures());
         }
     }
 
     /** All metrics in the text format of Prometheus. Walks over all streams, so this is for workers. */
     String scrape() {
-        streams = StreamTotals.of(parts, streamsChosen);
-        adopted = AdoptionTotals.of(parts, 0);
+        streams = StreamTotals.of(shard, streamsChosen);
+        adopted = AdoptionTotals.of(shard, 0);
         return registry.scrape();
     }
 
@@ -92,34 +95,38 @@ final class ServerMetrics extends Meters {
         gauge(
                 "tidemark.redis.up",
                 "1 if all keepers are connected to Redis, else 0",
-                parts.keepers,
+                shard.keepers(),
                 keepers -> keepers.trouble().isEmpty() ? 1 : 0);
         histogram("tidemark_redis_command_seconds", "Time from a command to Redis's answer", liveLog.commandTimes);
         gauge(
                 "tidemark.redis.memory.bytes",
                 "Memory that Redis uses",
-                parts.pressure,
+                shard.pressure(),
                 redis -> redis.usage().usedBytes());
         gauge(
                 "tidemark.redis.memory.max.bytes",
                 "Redis's maxmemory; 0 if there is no limit",
-                parts.pressure,
+                shard.pressure(),
                 redis -> redis.usage().maxBytes());
         counter(
                 "tidemark.quarantined",
                 "Entries of others that were moved from live logs to quarantine",
-                parts.keepers,
+                shard.keepers(),
                 KeeperGroup::quarantined);
     }
 
     private void folds() {
-        histogram("tidemark_fold_seconds", "Time of a fold that archived events", parts.fold.figures.times);
-        counter("tidemark.fold.failures", "Folds that failed", parts.fold.figures, figures -> figures.failures());
-        counter("tidemark.folded.events", "Events archived, with fsync", parts.fold.figures, all -> all.foldedEvents());
+        histogram("tidemark_fold_seconds", "Time of a fold that archived events", shard.fold().figures.times);
+        counter("tidemark.fold.failures", "Folds that failed", shard.fold().figures, figures -> figures.failures());
+        counter(
+                "tidemark.folded.events",
+                "Events archived, with fsync",
+                shard.fold().figures,
+                all -> all.foldedEvents());
         counter(
                 "tidemark.trimmed.events",
                 "Entries trimmed from live logs",
-                parts.fold.figures,
+                shard.fold().figures,
                 all -> all.trimmedEvents());
     }
 
@@ -139,7 +146,7 @@ final class ServerMetrics extends Meters {
         counter(
                 "tidemark.tail.payloads.moved",
                 "Payloads that keepers handed over for tails of streams with several stripes",
-                parts.keepers,
+                shard.keepers(),
                 KeeperGroup::payloadsMoved);
     }
 
@@ -168,14 +175,14 @@ final class ServerMetrics extends Meters {
         gauge(
                 "tidemark.disk.free.bytes",
                 "Free bytes on the disk of the archives",
-                parts.disk,
+                shard.disk(),
                 DiskWatch::archiveFreeBytes);
         // A gauge, because it tells what is wrong now, and falls when that is mended or announced. In a counter, one
         // loss would grow with each look.
         gauge(
                 "tidemark.audit.mismatches",
                 "Ordinals that audits find neither archived, live, void nor announced as lost, or more than once",
-                parts.audits,
+                shard.audits(),
                 Audits::mismatches);
         if (!streamsChosen.isEmpty()) {
             chosenStreams();

@@ -3,7 +3,7 @@ package dev.tidemark.server.health;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.Seam;
-import dev.tidemark.server.Assembly;
+import dev.tidemark.shard.ShardFigures;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,24 +23,24 @@ record StreamTotals(int streams, long overRetained, long foldLagMs, long archive
     record Chosen(KeeperStream stream, Seam seam) {}
 
     /** @param prefixes beginnings of the names of streams that have figures of their own */
-    static StreamTotals of(Assembly parts, List<String> prefixes) {
+    static StreamTotals of(ShardFigures shard, List<String> prefixes) {
         int streams = 0;
         long overRetained = 0;
         long foldLagMs = 0;
         long archiveBytes = 0;
         List<Chosen> chosen = new ArrayList<>();
-        for (KeeperStream stream : parts.streams.view()) {
+        for (KeeperStream stream : shard.streams().view()) {
             try {
-                foldLagMs = Math.max(foldLagMs, parts.reads.foldLagMs(stream));
+                foldLagMs = Math.max(foldLagMs, shard.reads().foldLagMs(stream));
                 if (prefixes.stream().anyMatch(stream.name().value()::startsWith)) {
-                    chosen.add(new Chosen(stream, parts.reads.knownSeam(stream)));
+                    chosen.add(new Chosen(stream, shard.reads().knownSeam(stream)));
                 }
             } catch (Problem deletedMeanwhile) {
                 continue;
             }
             streams++;
-            overRetained += parts.fold.status(stream).overRetained();
-            archiveBytes += parts.found.archive().bytes(stream.id());
+            overRetained += shard.fold().status(stream).overRetained();
+            archiveBytes += shard.archive().bytes(stream.id());
         }
         return new StreamTotals(streams, overRetained, foldLagMs, archiveBytes, List.copyOf(chosen));
     }

@@ -280,12 +280,12 @@ class ConfigurationLoaderTest {
 
     @ParameterizedTest
     @CsvSource({"none, 120", "600, 50", "5, 1", "100000, 120"})
-    void aShardGetsItsShareOfTheUploadsOfTheCluster(String ofCluster, int ofShard) {
+    void aShardGetsItsShareOfTheUploadsOfTheCluster(String ofCluster, int share) {
         Configuration node = loadYaml(
                 "redis.url: redis://127.0.0.1",
                 "tier.url: file:///tier",
                 "cluster: {name: c, secret: " + "s".repeat(32) + ", uploads_per_minute: " + ofCluster + "}");
-        assertEquals(ofShard, node.ofShard(3, 1).get(ConfigurationKey.TIER_UPLOADS_PER_MINUTE));
+        assertEquals(share, new ShardSettings(node).ofNode(3, 1).tier().uploadsPerMinute());
     }
 
     @Test

@@ -1,0 +1,359 @@
+package dev.tidemark.adopt.sources;
+
+import dev.tidemark.adopt.AdoptVerticle;
+import dev.tidemark.adopt.Adopter;
+import dev.tidemark.adopt.AdoptionStatus;
+import dev.tidemark.adopt.History;
+import dev.tidemark.adopt.KeyPattern;
+import dev.tidemark.adopt.LeftKeys;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.keeper.AdoptedStreams;
+import dev.tidemark.keeper.Sources;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.source.RedisSources;
+import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The Redis servers that streams are adopted from. Each has a verticle of its own, which runs from {@link #deploy} on. */
+public final class AdoptedSources implements Sources {
+    private static final Logger LOG = LoggerFactory.getLogger(AdoptedSources.class);
+    /** Name of the source that needs none. */
+    public static final String DEFAULT = "default";
+
+    private static final String LEFT_KEYS = "left-keys";
+    private static final long STOP_MS_MAX = 5_000;
+
+    /** Number of waiting keys from which health tells of them. A few always wait for a moment. */
+    private static final int WAITING_KEYS_MANY = 100;
+
+    /**
+     * The settings of adoption.
+     *
+     * @param sources by name; the first is that of rules that name none
+     * @param rules as {@code adopt.rules} has them
+     * @param ownPrefix the beginning of our own keys, which no rule adopts
+     */
+    public record Options(Map<String, RedisAddress> sources, List<String> rules, String ownPrefix, int eventBytesMax) {}
+
+    /**
+     * The parts of the shard that adoption works with.
+     *
+     * @param trimmable the mark above which nothing is trimmed
+     * @param data the data directory
+     */
+    public record Ports(StreamDirectory streams, AdoptedStreams takeIn, Reads reads, SafeMark trimmable, Path data) {}
+
+    private final Vertx vertx;
+    private final Options options;
+    private final Clock clock;
+    private final Function<LiveStream, ArchiveCount> archived;
+    private final Map<String, RedisAddress> addresses;
+    private volatile @Nullable LeftKeys leftKeys;
+    /** Filled before clients come in, and only read afterwards. */
+    private final Map<String, AdoptVerticle> verticles = new LinkedHashMap<>();
+
+    /** The last key of each source that matches a rule but wasn't adopted, and why. */
+    private final Map<String, String> skipped = new ConcurrentHashMap<>();
+
+    private volatile @Nullable AdoptionReport report;
+
+    /** @param archived the ordinals that the archive of a stream accounts for */
+    public AdoptedSources(Vertx vertx, Options options, Clock clock, Function<LiveStream, ArchiveCount> archived) {
+        this.vertx = vertx;
+        this.options = options;
+        this.clock = clock;
+        this.archived = archived;
+        addresses = options.sources();
+        for (String rule : options.rules()) {
+            if (!addresses.containsKey(source(rule))) {
+                String known = addresses.isEmpty() ? "none" : String.join(", ", addresses.keySet());
+                throw new IllegalStateException(
+                        "adopt.rules: '" + rule + "' needs a source of adopt.sources; there is " + known);
+            }
+        }
+    }
+
+    /** Goes on with the streams that are adopted already, and begins to look for keys that match a rule. */
+    public Future<Void> deploy(Ports parts, Consumer<String> deployed) {
+        report = new AdoptionReport(parts.reads(), clock);
+        Path file = parts.data().resolve(LEFT_KEYS);
+        return vertx.executeBlocking(() -> new LeftKeys(file), false).compose(left -> {
+            leftKeys = left;
+            return deploy(parts, left, deployed);
+        });
+    }
+
+    private Future<Void> deploy(Ports parts, LeftKeys left, Consumer<String> deployed) {
+        List<Future<String>> starting = new ArrayList<>();
+        addresses.forEach((name, address) -> {
+            AdoptVerticle verticle = new AdoptVerticle(
+                    name,
+                    rules(name),
+                    new AdoptVerticle.Ports(
+                            new RedisSources(vertx, address, clock),
+                            parts.takeIn(),
+                            history(parts.reads()),
+                            (source, key) -> found(parts, source, key),
+                            left,
+                            parts.trimmable(),
+                            clock,
+                            options.ownPrefix(),
+                            options.eventBytesMax()),
+                    new VertxLoops(vertx));
+            verticles.put(name, verticle);
+            starting.add(vertx.deployVerticle(verticle, new DeploymentOptions()).onSuccess(deployed::accept));
+        });
+        return Future.all(starting).map(running -> {
+            parts.streams().view().forEach(stream -> {
+                Adoption adoption = stream.adoption();
+                if (adoption != null) {
+                    adopted(stream, adoption);
+                }
+            });
+            return null;
+        });
+    }
+
+    /** Ends all reading, and writes the streams' notes. Comes before the last fold, so that the archive and its copy have them. */
+    public Future<?> stop() {
+        Future<?> stopped =
+                Future.join(verticles.values().stream().map(AdoptVerticle::stop).toList());
+        // The stop must not go on in the context of a verticle that it undeploys.
+        Promise<Void> ended = CallerContext.of(vertx).promise();
+        Future.any(stopped, vertx.timer(STOP_MS_MAX)).onComplete(any -> ended.complete());
+        return ended.future();
+    }
+
+    private List<KeyPattern> rules(String source) {
+        List<KeyPattern> patterns = new ArrayList<>();
+        for (String rule : options.rules()) {
+            if (source(rule).equals(source)) {
+                patterns.add(new KeyPattern(rule.substring(rule.indexOf("match=") + 6)));
+            }
+        }
+        return patterns;
+    }
+
+    /** The source that a rule names, or else the first one. */
+    private String source(String rule) {
+        int match = rule.indexOf("match=");
+        return match > 0
+                ? rule.substring("source=".length(), match - 1)
+                : addresses.keySet().stream().findFirst().orElse(DEFAULT);
+    }
+
+    private static History history(Reads reads) {
+        return (stream, id, payload) -> reads.event(stream.name(), id.entryId())
+                .map(event -> Arrays.equals(event.payload(), payload))
+                .recover(failure -> failure instanceof Problem problem
+                                && (problem.kind() == Problem.Kind.NOT_FOUND || problem.kind() == Problem.Kind.EXPIRED)
+                        ? Future.succeededFuture(false)
+                        : Future.failedFuture(failure));
+    }
+
+    private Future<Boolean> found(Ports parts, String source, String key) {
+        try {
+            return parts.streams()
+                    .adopt(new StreamName(key), new Adoption(source, key), Map.of())
+                    .map(true)
+                    .recover(failure -> failure instanceof Problem problem && problem.kind() == Problem.Kind.CONFLICT
+                            ? Future.succeededFuture(skip(source, key, failure))
+                            : Future.failedFuture(failure));
+        } catch (Problem illegal) {
+            return Future.succeededFuture(skip(source, key, illegal));
+        }
+    }
+
+    private boolean skip(String source, String key, Throwable why) {
+        String told = "'" + Problem.quote(key) + "' (" + why.getMessage() + ")";
+        LOG.warn("source {}: a key isn't adopted: {}", source, told);
+        skipped.put(source, told);
+        return false;
+    }
+
+    // ---- for health and metrics, any thread ----
+
+    /** Sentences about the sources that are in use, for an operator. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        verticles.forEach((name, verticle) -> {
+            if (!verticle.adopter().isIdle()) {
+                verticle.adopter().warnings().forEach(warning -> warnings.add("source " + name + ": " + warning));
+            }
+            int waiting = verticle.waiting();
+            if (waiting > 0 && (waiting >= WAITING_KEYS_MANY || verticle.isRefused())) {
+                warnings.add("source " + name + ": keys that match a rule and wait for adoption: " + waiting);
+            }
+            long gone = verticle.adopter().goneKeys();
+            if (gone > 0) {
+                warnings.add("source " + name + ": keys that went away unread while they waited for adoption: " + gone);
+            }
+            String last = skipped.get(name);
+            if (last != null) {
+                warnings.add("source " + name + ": keys that match a rule but aren't adopted: " + verticle.skipped()
+                        + ", the last one " + last);
+            }
+        });
+        return warnings;
+    }
+
+    /** Adds up a figure of all sources. */
+    public long sum(ToLongFunction<Adopter> figure) {
+        return verticles.values().stream()
+                .mapToLong(verticle -> figure.applyAsLong(verticle.adopter()))
+                .sum();
+    }
+
+    /** The state of an adopted stream. */
+    public AdoptionStatus state(LiveStream stream, Adoption adoption) {
+        AdoptVerticle verticle = verticles.get(adoption.source());
+        return verticle == null ? AdoptionStatus.NO_SOURCE : verticle.adopter().status(stream);
+    }
+
+    // ---- for the directory of streams, any thread ----
+
+    @Override
+    public List<String> names() {
+        return List.copyOf(addresses.keySet());
+    }
+
+    private AdoptVerticle verticle(Adoption adoption) {
+        AdoptVerticle verticle = verticles.get(adoption.source());
+        if (verticle == null) {
+            throw new Problem(
+                    Problem.Kind.UNAVAILABLE,
+                    "there is no source '" + adoption.source() + "' any more (adopt.sources of the configuration)");
+        }
+        return verticle;
+    }
+
+    @Override
+    public boolean has(Adoption adoption) {
+        AdoptVerticle verticle = verticles.get(adoption.source());
+        return verticle != null && verticle.adopter().has(adoption.key());
+    }
+
+    @Override
+    public void adopted(LiveStream stream, Adoption adoption) {
+        note(adoption, false);
+        if (verticles.containsKey(adoption.source())) {
+            verticle(adoption).adopter().adopt(stream, adoption);
+        } else {
+            LOG.error("stream '{}' comes from source '{}', which isn't configured", stream.name(), adoption.source());
+        }
+    }
+
+    @Override
+    public Future<Void> left(LiveStream stream) {
+        Adoption adoption = Objects.requireNonNull(stream.adoption());
+        // First of all, so that no rule finds the key again meanwhile.
+        note(adoption, true);
+        return verticles.containsKey(adoption.source())
+                ? verticle(adoption).adopter().leave(stream)
+                : Future.succeededFuture();
+    }
+
+    /** Notes if rules must leave a key alone. */
+    private void note(Adoption adoption, boolean left) {
+        LeftKeys keys = leftKeys;
+        if (keys != null && keys.set(adoption.source(), adoption.key(), left)) {
+            vertx.executeBlocking(
+                            () -> {
+                                keys.store(adoption.source(), adoption.key());
+                                return true;
+                            },
+                            false)
+                    .onFailure(failure -> LOG.error(
+                            "after a restart, rules may adopt {} again: {}", adoption.key(), failure.getMessage()));
+        }
+    }
+
+    @Override
+    public Future<Void> release(LiveStream stream, Adoption adoption, Position entry) {
+        Adopter adopter = verticle(adoption).adopter();
+        return adopter.release(stream, entry).compose(released -> {
+            Position held = adopter.status(stream).tooLarge();
+            return released
+                    ? Future.succeededFuture()
+                    : Future.failedFuture(Problem.notFound("entry " + entry + " isn't held; "
+                            + (held.equals(Position.ZERO) ? "none is" : "the first one that is held is " + held)));
+        });
+    }
+
+    /** Notes that the archive of an adopted stream has everything up to {@code watermark}. */
+    public void archived(LiveStream stream, Position watermark) {
+        Adoption adoption = stream.adoption();
+        if (adoption != null && verticles.containsKey(adoption.source())) {
+            verticle(adoption).adopter().archived(stream, watermark);
+        }
+    }
+
+    /** Number of entries that Redis has and that weren't read yet, as {@link AdoptionStatus#behind} tells it. */
+    public long behind(LiveStream stream) {
+        Adoption adoption = stream.adoption();
+        AdoptVerticle verticle = adoption == null ? null : verticles.get(adoption.source());
+        return verticle == null ? 0 : verticle.adopter().status(stream).behind();
+    }
+
+    /** Polls the key of an adopted stream now. True when all is taken in that the key has; false if the adoption hasn't begun yet. */
+    public Future<Boolean> poll(LiveStream stream) {
+        Adoption adoption = stream.adoption();
+        return adoption == null
+                ? Future.succeededFuture(false)
+                : verticle(adoption).adopter().poll(stream);
+    }
+
+    /** The address with the database, which is a part of the source. */
+    private static String url(@Nullable RedisAddress address) {
+        return address == null ? "" : address + (address.isUnix() || address.database() > 0 ? "" : "/0");
+    }
+
+    @Override
+    public Map<String, Object> status(LiveStream stream, Adoption adoption) {
+        AdoptionStatus status = state(stream, adoption);
+        Map<String, Object> shown = AdoptionReport.of(adoption, url(addresses.get(adoption.source())), status);
+        AdoptionReport.losses(stream, status, archived.apply(stream), shown);
+        return shown;
+    }
+
+    @Override
+    public Future<Map<String, Object>> look(LiveStream stream, Adoption adoption) {
+        AdoptVerticle verticle = verticles.get(adoption.source());
+        AdoptionReport ask = report;
+        Map<String, Object> known = status(stream, adoption);
+        if (verticle == null || ask == null) {
+            return Future.succeededFuture(known);
+        }
+        return verticle.adopter()
+                .groups(stream)
+                .compose(found -> ask.withGroups(stream, found, known))
+                .otherwise(known);
+    }
+}

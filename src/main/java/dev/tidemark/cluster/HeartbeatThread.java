@@ -1,0 +1,81 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxLoops;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import java.util.function.Supplier;
+
+/**
+ * An event loop for a node's heartbeats alone. Behind the work of shards and clients, the heartbeats of a busy node would come so late that
+ * others take it for dead. The loop has a Vert.x instance of its own, because one instance deals all its loops out in turn.
+ *
+ * @param vertx the instance of the heartbeats
+ * @param main the instance of everything else
+ */
+public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe probe) {
+    public static Future<HeartbeatThread> start(Vertx own, Vertx main) {
+        Promise<HeartbeatThread> started = CallerContext.of(main).promise();
+        newContext(own)
+                .runOnContext(there ->
+                        started.complete(new HeartbeatThread(own, main, new VertxLoops(own).loop(), Probe.tcp(own))));
+        return started.future();
+    }
+
+    private static Context newContext(Vertx vertx) {
+        return ((VertxInternal) vertx).createEventLoopContext();
+    }
+
+    /** A host that can be called on this thread. It works on an event loop of the main instance, and answers here. */
+    public ShardHost calling(ShardHost host) {
+        Context there = newContext(main);
+        return new ShardHost() {
+            private Future<Void> call(Supplier<Future<Void>> task) {
+                Promise<Void> done = Promise.promise();
+                there.runOnContext(here -> Future.<Void>succeededFuture()
+                        .compose(now -> task.get())
+                        .onComplete(result -> loop.post(() -> done.handle(result))));
+                return done.future();
+            }
+
+            @Override
+            public Future<Void> flush(int shard) {
+                return call(() -> host.flush(shard));
+            }
+
+            @Override
+            public Future<Void> prepare(int shard, long epoch) {
+                return call(() -> host.prepare(shard, epoch));
+            }
+
+            @Override
+            public Future<Void> start(int shard, long epoch, boolean doubted) {
+                return call(() -> host.start(shard, epoch, doubted));
+            }
+
+            @Override
+            public Future<Void> stop(int shard, boolean inOrder) {
+                return call(() -> host.stop(shard, inOrder));
+            }
+
+            @Override
+            public long progress(int shard) {
+                return host.progress(shard);
+            }
+
+            @Override
+            public boolean isFenced(int shard) {
+                return host.isFenced(shard);
+            }
+
+            @Override
+            public String trouble() {
+                return host.trouble();
+            }
+        };
+    }
+}

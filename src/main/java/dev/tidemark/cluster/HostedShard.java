@@ -1,0 +1,98 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.DataLock;
+import dev.tidemark.shard.Shard;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.state.TakeOver;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A cluster's shard on this node, under one epoch: from its preparation to its stop. Clients reach it through the ports of the node. */
+public final class HostedShard {
+    private final Vertx vertx;
+    private final ShardOptions options;
+    private final MemoryPool memory;
+    private final Clock clock;
+    private final StartSteps steps;
+    private final TakeOver takeOver;
+
+    private volatile @Nullable DataDirectory locked;
+    private volatile @Nullable Shard running;
+
+    /** @param memory shared by the shards of the node */
+    public HostedShard(Vertx vertx, ShardOptions options, long epoch, MemoryPool memory, Clock clock) {
+        this.vertx = vertx;
+        this.options = options;
+        this.memory = memory;
+        this.clock = clock;
+        steps = new StartSteps(vertx);
+        takeOver = new TakeOver(vertx, options, epoch, steps, clock);
+    }
+
+    /** Does all of the start that others don't see. Neither start nor stop may begin before this has ended. */
+    public Future<Void> prepare() {
+        return lock().compose(takeOver::prepare);
+    }
+
+    /** See {@link ShardHost#start}. */
+    public Future<Void> start(boolean doubted) {
+        return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted))
+                .compose(state -> Shard.start(vertx, options, state, memory, steps, clock))
+                .map(shard -> {
+                    running = shard;
+                    shard.beginWork();
+                    // The next owner does the rest, and subscribers mustn't wait for an upload.
+                    steps.undoBy(() -> {
+                        shard.endUploads();
+                        shard.endReads();
+                        return Future.succeededFuture();
+                    });
+                    return null;
+                }));
+    }
+
+    private Future<DataDirectory> lock() {
+        DataDirectory held = locked;
+        return held != null
+                ? Future.succeededFuture(held)
+                : DataLock.take(vertx, options.data(), false, steps).onSuccess(data -> locked = data);
+    }
+
+    /** A number that changes while the start makes progress. Any thread. */
+    long progress() {
+        return takeOver.progress();
+    }
+
+    /** The shard, once it has started. Any thread. */
+    public Shard shard() {
+        return Objects.requireNonNull(running);
+    }
+
+    /**
+     * Leaves the streams to the next owner, if the shard has started.
+     *
+     * @param inOrder false if another node has them already
+     */
+    public Future<Void> leave(boolean inOrder) {
+        Shard shard = running;
+        if (shard == null) {
+            return Future.succeededFuture();
+        }
+        return inOrder ? shard.handOver().release() : shard.handOver().abandon();
+    }
+
+    /** True from the beginning of {@link #stop} on. Any thread. */
+    public boolean isStopping() {
+        return steps.areStopping();
+    }
+
+    public Future<Void> stop() {
+        return steps.stop();
+    }
+}

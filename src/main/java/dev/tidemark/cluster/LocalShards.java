@@ -1,0 +1,324 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.http.Backend;
+import dev.tidemark.http.Health;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.ShardOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.VerticleBase;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The shards that this node has. Each runs in a deployment of its own, whose end takes its timers and threads along.
+ * Owned by one event loop; any thread may ask for
+ * {@link #progress}, {@link #isFenced} and {@link #trouble}.
+ */
+public final class LocalShards implements ShardHost {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
+    private static final int FLUSH_SECONDS_MAX = 3;
+
+    /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
+    private static final long REST_MS = 300;
+
+    /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
+    private static final long PREPARED_MS = 60_000;
+
+    /** Time between two looks for directories that earlier servers have left. The second look that finds one removes it. */
+    private static final long SWEEP_NS = TimeUnit.DAYS.toNanos(1);
+
+    /** The things that the process decides for its shards. */
+    public interface Settings {
+        ShardOptions options(int shard, long epoch);
+
+        /** The checks and metrics of a shard that has started. */
+        Health health(HostedShard started);
+    }
+
+    private final Vertx vertx;
+    private final int count;
+    private final Settings settings;
+    private final MemoryPool memory = new MemoryPool();
+    private final Clock clock;
+
+    private final DiskWatch disk;
+
+    /** The newest server of each shard, from its preparation to its stop. */
+    private final Map<Integer, Deployed> shards = new ConcurrentHashMap<>();
+
+    /** The servers that take requests. Any thread reads. */
+    private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
+
+    /** The last stop of each shard's server, maybe still under way. */
+    private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
+
+    // Used by lookAtDisk, on one worker at a time.
+    private final Set<Path> leftOver = ConcurrentHashMap.newKeySet();
+    private volatile long sweepAtNs;
+
+    /**
+     * @param data the directory of the node
+     * @param count number of shards in the cluster
+     */
+    public LocalShards(Vertx vertx, Path data, int count, Settings settings, Clock clock) {
+        this.vertx = vertx;
+        this.count = count;
+        this.settings = settings;
+        this.clock = clock;
+        sweepAtNs = clock.monotonicNs();
+        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
+    }
+
+    /** The server of a shard under one epoch. */
+    private final class Deployed extends VerticleBase {
+        private final long epoch;
+        private final Path data;
+        private final HostedShard server;
+
+        /** Completes when nothing works in the shard's directories any more: no earlier server, and no preparation. */
+        private Future<Void> prepared = Future.succeededFuture();
+
+        private boolean started;
+        /** Number of preparations that were asked for. Only the timer of the last one counts. */
+        private int preparations;
+
+        /** True if the last flush reached the tier. */
+        private volatile boolean flushed;
+
+        Deployed(ShardOptions options, long epoch) {
+            this.epoch = epoch;
+            data = options.data();
+            server = new HostedShard(LocalShards.this.vertx, options, epoch, memory, clock);
+        }
+
+        /** Calls the server inside its deployment. The answer comes on the caller's context. */
+        Future<Void> call(Function<HostedShard, Future<Void>> task) {
+            Promise<Void> done = CallerContext.of(vertx).promise();
+            context.runOnContext(here -> task.apply(server).onComplete(done));
+            return done.future();
+        }
+    }
+
+    public Map<Integer, Backend> served() {
+        return Collections.unmodifiableMap(served);
+    }
+
+    private Deployed of(int number, long epoch) {
+        Deployed known = shards.get(number);
+        if (known != null) {
+
+            if (known.epoch == epoch) {
+                return known;
+            }
+            discard(number, known);
+        }
+
+        Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
+        Future<Void> idle = stops.getOrDefault(number, fresh.prepared);
+        // An earlier process may have had the same epoch, if Redis has lost the table since.
+        fresh.prepared = idle.transform(ended -> remove(fresh.data));
+        shards.put(number, fresh);
+        return fresh;
+    }
+
+    @Override
+    public Future<Void> flush(int number) {
+        Deployed shard = Objects.requireNonNull(shards.get(number));
+        return vertx.timer(REST_MS)
+                .compose(
+                        rested -> shard.call(server -> server.shard().handOver().flush()))
+                .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS)
+                .andThen(done -> shard.flushed = done.succeeded());
+    }
+
+    @Override
+    public Future<Void> prepare(int number, long epoch) {
+        Deployed shard = of(number, epoch);
+        shard.prepared = shard.prepared.transform(ended -> shard.server.prepare());
+        int preparation = ++shard.preparations;
+        return shard.prepared.andThen(
+                ended -> vertx.setTimer(PREPARED_MS, timer -> expire(number, epoch, preparation)));
+    }
+
+    private void expire(int number, long epoch, int preparation) {
+        Deployed shard = shards.get(number);
+        if (shard != null && shard.epoch == epoch && !shard.started && shard.preparations == preparation) {
+            discard(number, shard);
+        }
+    }
+
+    /** Closes and removes the files of a server that was prepared, but never started. */
+    private void discard(int number, Deployed shard) {
+        ended(number, shard.prepared.transform(ended -> shard.server.stop()).compose(stopped -> remove(shard.data)));
+        shards.remove(number);
+    }
+
+    private void ended(int number, Future<Void> end) {
+        // A future of its own, because a composed one would keep the server in memory.
+        Promise<Void> gone = Promise.promise();
+        end.onComplete(gone);
+        stops.put(number, gone.future());
+    }
+
+    @Override
+    public Future<Void> start(int number, long epoch, boolean doubted) {
+        long beganNs = clock.monotonicNs();
+        Deployed shard = of(number, epoch);
+        shard.started = true;
+        return shard.prepared
+                .transform(ended -> vertx.deployVerticle(shard))
+                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted))))
+                .andThen((ready, failure) -> {
+                    if (failure == null) {
+                        served.put(number, shard.server.shard().backend(settings.health(shard.server)));
+                        removeOthers(shard.data);
+                        LOG.info(
+                                "shard {} is here, epoch {}, after {} ms",
+                                number,
+                                epoch,
+                                (clock.monotonicNs() - beganNs) / 1_000_000);
+                    }
+                })
+                .recover(failure -> stop(number, false)
+                        .eventually(() -> remove(shard.data))
+                        .transform(ended -> Future.failedFuture(failure)));
+    }
+
+    /** The result of a start, or a failure if the start makes no progress for a long time. */
+    private Future<Void> unlessStuck(Deployed shard, Future<Void> start) {
+        long before = shard.server.progress();
+        return start.timeout(STUCK_MS, TimeUnit.MILLISECONDS).recover(failure -> {
+            if (start.isComplete()) {
+                return start;
+            }
+            return shard.server.progress() != before
+                    ? unlessStuck(shard, start)
+                    : Future.failedFuture("its start has made no progress for " + STUCK_MS / 1_000 + " s");
+        });
+    }
+
+    @Override
+    public long progress(int number) {
+        Deployed shard = shards.get(number);
+        return shard == null ? 0 : shard.server.progress();
+    }
+
+    @Override
+    public boolean isFenced(int number) {
+        return server(number).shard().handOver().isFenced();
+    }
+
+    @Override
+    public String trouble() {
+        return disk.failure();
+    }
+
+    /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
+    public void lookAtDisk() {
+        disk.look();
+        boolean full = !trouble().isEmpty();
+        if (!full && clock.monotonicNs() - sweepAtNs < 0) {
+            return;
+        }
+        sweepAtNs = clock.monotonicNs() + SWEEP_NS;
+        Set<Path> old = Set.copyOf(leftOver);
+        leftOver.clear();
+        for (int number = 0; number < count; number++) {
+            try {
+                // Listed first, so that a server that begins meanwhile keeps its new directory.
+                List<Path> left = Disk.entries(
+                        Disk.directoryOf(settings.options(number, 1).data()));
+                for (Path directory : left) {
+                    if (isUsed(number, directory)) {
+                        continue;
+                    }
+                    if (full || old.contains(directory)) {
+                        Disk.deleteTree(directory);
+                    } else {
+                        leftOver.add(directory);
+                    }
+                }
+            } catch (IOException e) {
+                LOG.debug("Old data of shard {} stay", number, e);
+            }
+        }
+    }
+
+    private boolean isUsed(int number, Path directory) {
+        Deployed shard = shards.get(number);
+        return (shard != null && shard.data.getFileName().equals(directory.getFileName()))
+                || !stops.getOrDefault(number, Future.succeededFuture()).isComplete();
+    }
+
+    /** The server of a served shard. */
+    public HostedShard server(int number) {
+        return Objects.requireNonNull(shards.get(number)).server;
+    }
+
+    @Override
+    public Future<Void> stop(int number, boolean inOrder) {
+        served.remove(number);
+        Deployed shard = Objects.requireNonNull(shards.remove(number));
+        Future<Void> released = shard.call(server -> server.leave(inOrder));
+        Future<Void> stopped = released.transform(ended -> shard.call(HostedShard::stop));
+        // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
+        boolean handedOver = inOrder && shard.flushed;
+        ended(
+                number,
+                stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
+                        .compose(ended ->
+                                handedOver && released.succeeded() ? remove(shard.data) : Future.succeededFuture()));
+        return inOrder ? released : stopped;
+    }
+
+    private Future<Void> remove(Path data) {
+        return vertx.executeBlocking(
+                () -> {
+                    Disk.deleteTree(data);
+                    return null;
+                },
+                false);
+    }
+
+    /** Removes the data directories that this node had for a shard under other epochs. */
+    private void removeOthers(Path data) {
+        vertx.executeBlocking(
+                        () -> {
+                            for (Path directory : Disk.entries(Disk.directoryOf(data))) {
+                                if (!directory.getFileName().equals(data.getFileName())) {
+                                    Disk.deleteTree(directory);
+                                }
+                            }
+                            return data;
+                        },
+                        false)
+                .onFailure(failure -> LOG.warn("old data beside {} can't be removed: {}", data, failure.getMessage()));
+    }
+
+    /** Throws preparations away, and completes once everything that was stopped has ended. */
+    public Future<?> close() {
+        shards.forEach((number, shard) -> {
+            if (!shard.started && shard.prepared.isComplete()) {
+                discard(number, shard);
+            }
+        });
+        return Future.join(List.copyOf(stops.values()));
+    }
+}

@@ -1,0 +1,38 @@
+package dev.tidemark.server;
+
+import dev.tidemark.cluster.HostedShard;
+import dev.tidemark.cluster.LocalShards;
+import dev.tidemark.http.Health;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.server.health.HealthChecks;
+import dev.tidemark.shard.ShardOptions;
+import io.vertx.core.Vertx;
+import java.util.List;
+
+/** Gives the shards of a node their options and their health checks. */
+record NodeShards(Vertx vertx, Configuration configuration, Clock clock) implements LocalShards.Settings {
+    /** The host for them. */
+    LocalShards newHost() {
+        return new LocalShards(
+                vertx,
+                configuration.get(ConfigurationKey.DATA),
+                configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                this,
+                clock);
+    }
+
+    @Override
+    public ShardOptions options(int shard, long epoch) {
+        return new ShardSettings(configuration).ofNode(shard, epoch);
+    }
+
+    /** The node itself tells of the process, and of tokens and certificates. */
+    @Override
+    public Health health(HostedShard started) {
+        return new HealthChecks(
+                vertx, started.shard().figures(), configuration, () -> "", List::of, clock, started::isStopping);
+    }
+}

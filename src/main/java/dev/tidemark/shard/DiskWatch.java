@@ -1,0 +1,227 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.Limits;
+import dev.tidemark.http.Health.Status;
+import dev.tidemark.livelog.process.AppendOnlyFile;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the disks that the server needs: their free room, and whether they can be written. The fold itself asks for room before each
+ * slice and stops in time; this class reports that, and warns before. Appends are refused early, while there is still room for the files of
+ * our own Redis and of the fold, because Redis would end on a full disk. {@link #look} blocks and runs on a worker, one at a time. Any
+ * thread may call the rest.
+ */
+public final class DiskWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
+    private static final Pattern NETWORK_TYPES = Pattern.compile("nfs\\d?|cifs|smb.*|fuse\\.sshfs");
+
+    /** Free bytes that the fold needs for a large slice, or for writing its file anew. */
+    private static final long FOLD_BYTES_MIN = StreamArchive.FREE_BYTES_MIN + 2 * Limits.SLICE_BYTES_MAX;
+    /** Free bytes below which there is a warning. */
+    private static final long WARN_BYTES = 4 * FOLD_BYTES_MIN;
+    /** Free bytes for appends between two looks. */
+    private static final long APPEND_BYTES_MIN = 16 << 20;
+    /** Free bytes that must come on top of the needed ones before appends go on. Otherwise appends would stop and go on with every look. */
+    private static final long RELIEF_BYTES = 16 << 20;
+    /** Number of times that an event is written: to Redis's file, to the archive, and again when Redis writes its file anew. */
+    private static final int COPIES = 3;
+
+    /**
+     * Number of looks between two attempts to make Redis's files smaller while appends are refused. The first look makes the first attempt.
+     */
+    private static final int SHRINK_LOOKS = 600;
+
+    private static final int FILES_NAMED = 5;
+
+    private final Path data;
+    private final Path archive;
+    private final ArchiveTroubles troubles;
+    private final @Nullable AppendOnlyFile redis;
+    private final BiConsumer<Long, String> room;
+    private final Disks disks;
+
+    /** Result of the last look. */
+    private volatile State state = new State(Status.OK, "");
+
+    /** Free bytes on the disk of the archives at the last look. */
+    private volatile long archiveFreeBytes;
+
+    /** The kind of the file systems, which is found out at the first look. */
+    private @Nullable State place;
+
+    private boolean refusing;
+    /** Number of looks since appends are refused. */
+    private int refused;
+
+    /** State of the disks. */
+    public record State(Status status, String detail) {
+        State worse(State other) {
+            return other.status().compareTo(status) > 0 ? other : this;
+        }
+    }
+
+    /** Size of a disk, and what the server may still write to it. */
+    public record Space(long freeBytes, long totalBytes) {
+        /**
+         * Measures the disk that a directory is on. {@code FileStore} would look for its mount point, and finds none in a changed root.
+         *
+         * @throws NoSuchFileException if there is no such directory
+         */
+        public static Space of(Path directory) throws NoSuchFileException {
+            File file = directory.toFile();
+            if (!file.isDirectory()) {
+                throw new NoSuchFileException(directory.toString());
+            }
+            return new Space(file.getUsableSpace(), file.getTotalSpace());
+        }
+    }
+
+    /** Measures the disk that a directory is on; a port for tests. */
+    @FunctionalInterface
+    public interface Disks {
+        public Space of(Path directory) throws IOException;
+
+        /** The type of a directory's file system, such as {@code ext4}; empty if the system doesn't tell. */
+        default String type(Path directory) {
+            try {
+                return Files.getFileStore(directory).type();
+            } catch (IOException noMountPoint) {
+                return "";
+            }
+        }
+    }
+
+    /**
+     * Begins without a look.
+     *
+     * @param archive root of the archives, perhaps on another disk than {@code data}
+     * @param redis files of our own Redis; null if Redis runs elsewhere. Then a full disk stops only the fold, and Redis's memory bounds
+     *     the events that wait for the fold
+     * @param room takes the bytes that appends may add until the next look, and an explanation for clients whose appends are refused
+     */
+    public DiskWatch(
+            Path data,
+            Path archive,
+            ArchiveTroubles troubles,
+            @Nullable AppendOnlyFile redis,
+            BiConsumer<Long, String> room,
+            Disks disks) {
+        this.data = data;
+        this.archive = archive;
+        this.troubles = troubles;
+        this.redis = redis;
+        this.room = room;
+        this.disks = disks;
+    }
+
+    /** The state to report: a lack of room first, then files that are missing or damaged. */
+    public State state() {
+        State room = state;
+        if (room.status() == Status.FAILING || troubles.isEmpty()) {
+            return room;
+        }
+        List<ArchiveTroubles.Trouble> all = troubles.all();
+        String named = all.stream().limit(FILES_NAMED).map(Object::toString).collect(Collectors.joining("; "));
+        String more = all.size() > FILES_NAMED ? "; and " + (all.size() - FILES_NAMED) + " more" : "";
+        return new State(
+                Status.WARNING,
+                "files of archives are missing or damaged: " + named + more
+                        + (room.detail().isEmpty() ? "" : "; " + room.detail()));
+    }
+
+    /** The reason why nothing could be folded at the last look; empty if there was none. */
+    public String failure() {
+        State last = state;
+        return last.status() == Status.FAILING ? last.detail() : "";
+    }
+
+    /** Free bytes on the disk of the archives. */
+    public long archiveFreeBytes() {
+        return archiveFreeBytes;
+    }
+
+    /** Measures the room on the disks. */
+    public void look() {
+        if (place == null) {
+            place = place(data).worse(place(archive));
+            if (place.status() != Status.OK) {
+                LOG.warn("{}", place.detail());
+            }
+        }
+        state = (redis == null ? room() : appends(redis).worse(room())).worse(place);
+    }
+
+    private State place(Path directory) {
+        String type = disks.type(directory);
+        return NETWORK_TYPES.matcher(type).matches()
+                ? new State(
+                        Status.WARNING,
+                        directory + " is on a network file system (" + type
+                                + "), where the archive's mapped files and locks aren't safe; use a local disk or a block volume")
+                : new State(Status.OK, "");
+    }
+
+    private State room() {
+        try {
+            return room(archive, "folding").worse(room(data, "the server"));
+        } catch (IOException e) {
+            return new State(Status.FAILING, "the data directory " + data + " can't be looked at: " + e);
+        }
+    }
+
+    /** Decides whether appends may go on, and tells the keepers. If the free room can't be found out, appends go on and Redis decides. */
+    private State appends(AppendOnlyFile file) {
+        try {
+            long free = disks.of(file.directory()).freeBytes();
+            long needed = FOLD_BYTES_MIN + APPEND_BYTES_MIN + file.rewriteBytes();
+            refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
+            refused = refusing ? refused + 1 : 0;
+            if (refused % SHRINK_LOOKS == 1 && free >= needed - APPEND_BYTES_MIN) {
+                file.shrink();
+            }
+            String trouble = "the disk of " + file.directory() + " is nearly full: " + (free >> 20)
+                    + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive;"
+                    + " appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free";
+            room.accept(refusing ? 0 : (free - needed + APPEND_BYTES_MIN) / COPIES, trouble);
+            return refusing ? new State(Status.FAILING, "appends are refused: " + trouble) : new State(Status.OK, "");
+        } catch (IOException e) {
+            room.accept(Long.MAX_VALUE, "");
+            return new State(Status.FAILING, file.directory() + " can't be looked at: " + e);
+        }
+    }
+
+    private State room(Path directory, String who) throws IOException {
+        Space space = disks.of(directory);
+        if (directory.equals(archive)) {
+            archiveFreeBytes = space.freeBytes();
+        }
+        if (!Files.isWritable(directory)) {
+            return new State(Status.FAILING, directory + " can't be written");
+        }
+        long free = space.freeBytes();
+        String room = (free >> 20) + " MiB are free for " + directory;
+        if (free < FOLD_BYTES_MIN) {
+            return new State(
+                    Status.FAILING,
+                    "only " + room + "; " + who + " needs " + (FOLD_BYTES_MIN >> 20)
+                            + " MiB, and goes on when there are more");
+        }
+        return free < WARN_BYTES && free < space.totalBytes() / 2
+                ? new State(
+                        Status.WARNING, "only " + room + "; below " + (FOLD_BYTES_MIN >> 20) + " MiB " + who + " stops")
+                : new State(Status.OK, "");
+    }
+}

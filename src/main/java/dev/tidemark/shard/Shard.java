@@ -1,0 +1,404 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.fold.FoldPorts;
+import dev.tidemark.fold.FoldWorkers;
+import dev.tidemark.http.Backend;
+import dev.tidemark.http.Health;
+import dev.tidemark.ingest.StreamIngest;
+import dev.tidemark.keeper.AdoptedStreams;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.RefusedFor;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.read.StreamReads;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.MemoryPressure;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.retention.Windows;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.state.ShardState;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.stream.Streams;
+import dev.tidemark.tier.TierUpload;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.DeploymentOptions;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.security.SecureRandom;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns a set of streams. A single server runs one shard, and a node of a cluster several. The constructor builds each part from those
+ * above it, and {@link #start} starts them. Each step notes in {@link StartSteps} how it is undone, and that is the shard's stop. All that
+ * must outlive the process goes through {@link ShardState}.
+ *
+ * <p>Some parts need one that comes later, and ask for it once a stream is used: keepers ask the fold what is archived, the fold asks the
+ * store for archives, and the tier asks for both archives and streams.
+ */
+public final class Shard {
+    private static final int READ_WORKERS = 8;
+    /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
+    private static final int PARSE_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+    /**
+     * Number of lanes for folding. A small fold mostly waits for the disk, so several lanes help even on one processor. Each lane may hold
+     * some slices, so a small heap has fewer.
+     */
+    private static final int FOLD_LANES =
+            Math.toIntExact(Math.max(2, Math.min(4, Runtime.getRuntime().maxMemory() / (128 << 20))));
+
+    private final Vertx vertx;
+    private final ShardOptions options;
+    private final ShardState state;
+    private final StartSteps steps;
+    private final Clock clock;
+    private final ShardIds ids;
+    private final RedisLiveLog liveLog;
+
+    private final KeeperGroup keepers;
+    private final @Nullable TierSync tier;
+    private final SafeMark trimmable;
+    private final MemoryPressure pressure;
+    private final FoldWorkers fold;
+    private final ArchiveStreamStore store;
+    private final AdoptedSources sources;
+    private final StreamDirectory streams;
+    private final RetentionVerticle retention;
+    private final StreamReads reads;
+    private final Audits audits;
+    private final DiskWatch disk;
+    private final BackgroundWork background;
+    private final LastFold lastFold;
+
+    /**
+     * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
+     *
+     * @param memory shared with the other shards of the process
+     */
+    public static Future<Shard> start(
+            Vertx vertx, ShardOptions options, ShardState state, MemoryPool memory, StartSteps steps, Clock clock) {
+        return vertx.executeBlocking(() -> new ShardIds(vertx, state, options.tier() != null, steps, clock))
+                .compose(steps::unlessStopping)
+                .map(steps.next("starting the streams"))
+                .compose(ids -> new Shard(vertx, options, state, ids, memory, steps, clock).deploy());
+    }
+
+    private Shard(
+            Vertx vertx,
+            ShardOptions options,
+            ShardState state,
+            ShardIds ids,
+            MemoryPool memory,
+            StartSteps steps,
+            Clock clock) {
+        this.vertx = vertx;
+        this.options = options;
+        this.state = state;
+        this.ids = ids;
+        this.steps = steps;
+        this.clock = clock;
+        ShardState.Found found = state.found();
+        CallerContext callers = CallerContext.of(vertx);
+        liveLog = found.live().liveLog();
+        ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
+        keepers = new KeeperGroup(
+                vertx, clock, options.keepers(), liveLog, new AskFold(), ids.ids, options.keeperLimits(), memory);
+
+        TierSync.Options ofTier = options.tier();
+        TierRules rules = TierRules.NONE;
+        if (ofTier == null) {
+            tier = null;
+        } else {
+            tier = new TierSync(vertx, ofTier, found.data(), found.tierOwner(), options.shards(), new ForTier(), clock);
+            rules = new TierRules(tier.trimmable(), tier.prunable(), tier.leavable(), ofTier.localMaxAgeMs());
+        }
+        trimmable = rules.trimmable();
+
+        pressure = new MemoryPressure(new Windows(), options.redis().memoryHighPercent(), clock, keepers::liveLogRoom);
+        fold = FoldWorkers.over(
+                new FoldPorts(keepers, managed, managed, this::archive, pressure, trimmable, rules.prunable(), clock),
+                callers,
+                FOLD_LANES);
+        store = new ArchiveStreamStore(
+                found.archive(),
+                found.records(),
+                managed,
+                fold,
+                (stream, stripes) -> state.removed(stream, stripes, tier));
+        sources = new AdoptedSources(
+                vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
+        streams = directory(callers);
+        retention = new RetentionVerticle(
+                streams,
+                fold,
+                pressure,
+                rules,
+                liveLog.replicas::areMissing,
+                this::redisMemory,
+                clock,
+                options.foldMaxLagMs());
+        reads = reads(managed);
+        audits = new Audits(streams::view, reads, options.shards(), clock);
+        disk = new DiskWatch(
+                found.data().path(),
+                found.data().archive(),
+                found.archive().troubles(),
+                found.live().appendOnlyFile(),
+                keepers::diskRoom,
+                DiskWatch.Space::of);
+        background =
+                new BackgroundWork(vertx, found, streams.view(), store, fold, retention, clock, steps::areStopping);
+        lastFold = new LastFold(
+                vertx, found, streams.view(), keepers, fold, store, ids, tier == null ? null : tier.newStop(), clock);
+    }
+
+    private StreamDirectory directory(CallerContext callers) {
+        ShardOptions.Streams rules = options.streams();
+        StreamDirectory directory = new StreamDirectory(
+                keepers,
+                state.records(store, tier),
+                sources,
+                rules.defaults(),
+                rules.autoCreate(),
+                rules.max(),
+                rules.perMinuteMax(),
+                clock,
+                new SecureRandom(),
+                callers);
+        StreamRecords.Listing listing = state.found().listing();
+        listing.streams().forEach(store::found);
+        listing.absent().forEach(store::absent);
+        Stream.concat(listing.streams().stream(), listing.absent().stream())
+                .forEach(record ->
+                        directory.found(record.id(), record.settings(), record.createdMs(), record.adoption()));
+        return directory;
+    }
+
+    private StreamReads reads(ManagedLiveLog managed) {
+        Workers workers = Workers.of(vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
+        return new StreamReads(new StreamReads.Ports(
+                streams,
+                stream -> tier == null ? archive(stream.id()) : tier.over(archive(stream.id()), stream),
+                managed,
+                workers,
+                tier == null ? workers : tier.reads,
+                keepers,
+                options.tailTimeoutMs(),
+                new VertxLoops(vertx),
+                fold::status,
+                sources::behind,
+                clock));
+    }
+
+    // ---- start and stop
+
+    private Future<Shard> deploy() {
+        Consumer<String> deployed = verticle -> steps.undoBy(() -> vertx.undeploy(verticle));
+        AdoptedSources.Ports adoption = new AdoptedSources.Ports(
+                streams, new AdoptedStreams(keepers, streams, store, store), reads, trimmable, options.data());
+        steps.undoBy(lastFold::writeDown);
+        steps.undoBy(keepers::stop);
+        return fold.deploy(vertx, deployed)
+                .compose(running -> keepers.start())
+                .compose(running -> vertx.deployVerticle(retention, new DeploymentOptions()))
+                .onSuccess(deployed::accept)
+                .compose(running -> sources.deploy(adoption, deployed))
+                .compose(running -> background.watchDisk(disk))
+                .compose(looked -> tier == null ? Future.succeededFuture() : state.firstLook(tier))
+                .map(this);
+    }
+
+    /** Begins the work that no client asks for: audits, uploads, and the folds of what a killed process has left. */
+    public void beginWork() {
+        steps.undoBy(background::ended);
+        background.start(audits, tier, options.keeperLimits().idleMs());
+        lastFold.shardHasRun();
+    }
+
+    /** Ends all subscriptions and reads. */
+    public void endReads() {
+        reads.stop();
+    }
+
+    /** Uploads nothing more, because the next owner does that. */
+    public void endUploads() {
+        Objects.requireNonNull(tier).end();
+    }
+
+    /**
+     * Folds everything and copies it to the tier, for a stop after which no other owner goes on. No more appends may come.
+     *
+     * @param timeoutMs longest time for the folds and uploads
+     */
+    public Future<?> foldRest(long timeoutMs) {
+        return sources.stop().transform(stopped -> lastFold.run(timeoutMs));
+    }
+
+    /** The steps for a stop after which another owner goes on. They need a tier. */
+    public HandOver handOver() {
+        return new HandOver(vertx, state.found(), streams.view(), keepers, fold, Objects.requireNonNull(tier), ids);
+    }
+
+    // ---- for the process
+
+    /** The parts that answer requests. */
+    public Backend backend(Health health) {
+        Workers parsing = Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", PARSE_WORKERS));
+        StreamIngest ingest =
+                new StreamIngest(streams, keepers, this::archived, options.limits(), parsing, new VertxLoops(vertx));
+        return new Backend(ingest, reads, this::foldNow, health);
+    }
+
+    public Streams streams() {
+        return streams;
+    }
+
+    public ShardFigures figures() {
+        ShardState.Found found = state.found();
+        return new ShardFigures(
+                streams,
+                keepers,
+                ids.ids,
+                found.live(),
+                pressure,
+                fold,
+                retention,
+                found.archive(),
+                disk,
+                reads,
+                audits,
+                sources,
+                tier);
+    }
+
+    /** The archive of a stream. */
+    public StreamArchive archive(StreamId stream) {
+        return store.archive(stream);
+    }
+
+    /** {@code ack=archived}: asks the fold until the watermark has reached the events. */
+    private Future<Void> archived(LiveStream stream, Position through) {
+        return fold.foldAll(stream)
+                .compose(watermark ->
+                        watermark.isBefore(through) ? archived(stream, through) : state.keep(stream, through, tier));
+    }
+
+    /** Folds a stream for a client; returns a watermark that no later answer falls below. */
+    private Future<Position> foldNow(StreamName name) {
+        LiveStream stream = streams.find(name);
+        return stream == null
+                ? Future.failedFuture(Problem.noStream(name))
+                : retention
+                        .foldNow(name)
+                        .compose(folded -> state.keep(stream, folded, tier).map(folded));
+    }
+
+    // ---- for parts that need later ones
+
+    /** The stream of this incarnation; null if it is deleted. */
+    private @Nullable LiveStream find(StreamId id) {
+        LiveStream stream = streams.find(id.name());
+        return stream != null && stream.id().equals(id) ? stream : null;
+    }
+
+    private void adoptedArchived(StreamId id, Position watermark) {
+        LiveStream stream = find(id);
+        if (stream != null) {
+            sources.archived(stream, watermark);
+        }
+    }
+
+    private Future<MemoryPressure.Usage> redisMemory() {
+        return liveLog.memory()
+                .map(redis -> new MemoryPressure.Usage(
+                        redis.usedMemory(), redis.maxmemory(), keepers.refused(RefusedFor.REDIS_MEMORY)));
+    }
+
+    private final class AskFold implements ArchivedState {
+        @Override
+        public Future<Archived> recover(LiveStream stream, int stripe) {
+            return fold.recover(stream, stripe);
+        }
+
+        @Override
+        public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
+            return fold.requests(stream, stripe);
+        }
+
+        @Override
+        public Future<@Nullable Event> newest(LiveStream stream) {
+            return fold.newest(stream);
+        }
+    }
+
+    private final class ForTier implements TierSync.Ports {
+        @Override
+        public Collection<? extends LiveStream> streams() {
+            return streams.view();
+        }
+
+        @Override
+        public TierUpload.Source source(LiveStream stream) {
+            return new TierUpload.Source(
+                    stream.id(), stream.settings(), () -> archive(stream.id()), store.revision(stream.id()));
+        }
+
+        @Override
+        public void copied(StreamId id) {
+            LiveStream stream = find(id);
+            if (stream != null) {
+                fold.copySeam(stream);
+                retention.copied(stream);
+            }
+        }
+
+        @Override
+        public Future<Void> forget(StreamId stream, int stripes) {
+            return liveLog.delete(stream, stripes).compose(gone -> state.dropTombstone(stream, store));
+        }
+
+        @Override
+        public boolean isPressed() {
+            return pressure.isOn() || liveLog.replicas.areMissing();
+        }
+
+        @Override
+        public boolean isDiskFailing() {
+            return !disk.failure().isEmpty();
+        }
+
+        @Override
+        public boolean wasAllFolded() {
+            return ids.ids.isAllFolded();
+        }
+
+        @Override
+        public boolean hasAllAcknowledged(LiveStream stream) {
+            return lastFold.hasAllAcknowledged(stream);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.archive.Archive;
+import dev.tidemark.fold.FoldWorkers;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.read.StreamReads;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.MemoryPressure;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.shard.state.LiveLogParts;
+import dev.tidemark.tier.sync.TierSync;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a running shard that count something, for health checks and metrics. Those only read them.
+ *
+ * @param tier null if there is none
+ */
+public record ShardFigures(
+        StreamDirectory streams,
+        KeeperGroup keepers,
+        IdReservation ids,
+        LiveLogParts live,
+        MemoryPressure pressure,
+        FoldWorkers fold,
+        RetentionVerticle retention,
+        Archive archive,
+        DiskWatch disk,
+        StreamReads reads,
+        Audits audits,
+        AdoptedSources sources,
+        @Nullable TierSync tier) {}

@@ -1,0 +1,98 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.recovery.AcknowledgedEntries;
+import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.state.ShardState;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Collection;
+import java.util.concurrent.Executors;
+
+/** The reservation of a shard's ids: begins where the previous owner's may have ended, and tells the next owner where it ends. Any thread. */
+final class ShardIds {
+    private final Vertx vertx;
+    private final ShardState state;
+    private final ReservationFile file;
+    private final AcknowledgedFile acknowledged;
+    private final Position archived;
+    private final RecoveredState before;
+
+    final IdReservation ids;
+
+    /** Finds out what the previous owner left, and reserves new ids. Blocks. */
+    ShardIds(Vertx vertx, ShardState state, boolean hasTier, StartSteps steps, Clock clock) {
+        this.vertx = vertx;
+        this.state = state;
+        ShardState.Found found = state.found();
+        AcknowledgedFile opened = found.data().acknowledged();
+        steps.undoBy(() -> vertx.executeBlocking(Executors.callable(opened::close)));
+        acknowledged = opened;
+        file = found.data().reservation();
+        archived = found.archive().newest();
+        boolean hadStreams = hasTier && !found.listing().streams().isEmpty();
+        before = RecoveredState.of(
+                file,
+                acknowledged,
+                archived,
+                hadStreams,
+                found.claimIsLost(),
+                found.live().facts(),
+                clock);
+        CallerContext callers = CallerContext.of(vertx);
+        ids = new IdReservation(
+                (highMs, startMs) -> callers.here(reserve(highMs, startMs)),
+                clock,
+                before.startMs(),
+                before.clean(),
+                before.stop(),
+                before.lostBelowMs(),
+                new AcknowledgedEntries(acknowledged, before.lastIsKnown()),
+                found.live().liveLog().isAlone());
+        ids.begin();
+    }
+
+    private Future<Void> reserve(long highMs, long startMs) {
+        return holder().compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
+                    file.write(ReservationFile.Reservation.running(highMs, startMs, holder, before.lostBelowMs()));
+                    acknowledged.reached(archived);
+                })))
+                .compose(written -> state.keepReservation(acknowledged));
+    }
+
+    /** The run id of the Redis whose loss would take acknowledged events. */
+    private Future<String> holder() {
+        return state.found().live().liveLog().replicas.haveAll()
+                ? Future.succeededFuture(ReservationFile.REPLICATED)
+                : state.redisRunId();
+    }
+
+    /** Writes down that the shard stopped in order, with everything folded. Blocks. */
+    void writeStop(Collection<KeeperStream> streams) {
+        file.write(stopped(ids.stop(streams), state.found().live().facts().runId()));
+    }
+
+    /** Tells the next owner, through Redis, where ids and frontiers stand. */
+    Future<Void> handOver(Collection<KeeperStream> streams) {
+        IdReservation.Stop stop = ids.handOver(streams);
+        return holder().compose(holder -> state.found().live().liveLog().reserve(file.format(stopped(stop, holder))));
+    }
+
+    /** The same as text, for a mark in the tier. */
+    String handOverText(Collection<KeeperStream> streams) {
+        return file.format(
+                stopped(ids.handOver(streams), state.found().live().facts().runId()));
+    }
+
+    private ReservationFile.Reservation stopped(IdReservation.Stop stop, String redis) {
+        long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
+        return new ReservationFile.Reservation(highMs, true, redis, stop.ms(), ids.lostBelowMs(), stop.frontiers());
+    }
+}

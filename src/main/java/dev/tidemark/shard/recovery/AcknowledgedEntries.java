@@ -1,0 +1,40 @@
+package dev.tidemark.shard.recovery;
+
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
+import dev.tidemark.keeper.LastAcknowledged;
+
+/**
+ * The keepers' last acknowledgements, kept in the data directory.
+ *
+ * @param isExact true if all acknowledgements of the predecessor are in the file
+ */
+public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact) implements LastAcknowledged {
+    @Override
+    public Stripe of(StripeId stripe) {
+        return new InFile(file.slot(stripe));
+    }
+
+    private record InFile(AcknowledgedFile.Slot slot) implements Stripe {
+        @Override
+        public Position entry() {
+            return slot.entry();
+        }
+
+        @Override
+        public long ordinal() {
+            return slot.ordinal();
+        }
+
+        @Override
+        public void acknowledged(Position entry, long ordinal) {
+            slot.acknowledged(entry, ordinal);
+        }
+
+        @Override
+        public void forget() {
+            slot.free();
+        }
+    }
+}

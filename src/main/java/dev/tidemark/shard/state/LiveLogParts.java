@@ -1,0 +1,160 @@
+package dev.tidemark.shard.state;
+
+import com.sun.management.OperatingSystemMXBean;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.process.AppendOnlyFile;
+import dev.tidemark.livelog.process.ChildRedis;
+import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.lang.management.ManagementFactory;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The live log of a server and its Redis, which is our own or somebody else's.
+ *
+ * @param liveLog the open live log, with its prefix claimed
+ * @param address the place of Redis
+ * @param child our own Redis; null if Redis runs elsewhere
+ * @param facts facts that Redis told about itself
+ */
+public record LiveLogParts(
+        RedisLiveLog liveLog,
+        RedisAddress address,
+        @Nullable ChildRedis child,
+        RedisFacts facts) {
+    private static final Logger LOG = LoggerFactory.getLogger(LiveLogParts.class);
+    private static final int ATTEMPTS = 3;
+    /** Attempts for our own Redis, which is known to answer. */
+    private static final int ATTEMPTS_CHILD = 10;
+
+    private static final long RETRY_MS = 100;
+    /** Rough memory that is needed beside the heap and Redis's data: the JVM itself, buffers, and the fork of Redis. */
+    private static final long BESIDE_BYTES = 384 << 20;
+
+    /**
+     * The settings of a shard's Redis.
+     *
+     * @param address null to start our own Redis
+     * @param settings gives the settings for the use of the Redis at an address
+     * @param takePrefix true to take the prefix over from another owner
+     * @param memoryHighPercent use of its memory from which Redis counts as nearly full
+     * @param fsync of our own Redis, like {@code maxmemory}
+     */
+    public record Options(
+            @Nullable RedisAddress address,
+            Function<RedisAddress, RedisSettings> settings,
+            boolean takePrefix,
+            int memoryHighPercent,
+            String fsync,
+            long maxmemory) {}
+
+    /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
+    static Future<LiveLogParts> open(Vertx vertx, Options options, DataDirectory data, Clock clock) {
+        PrefixOwner owner = new PrefixOwner(data.id(), data.place());
+        if (options.address() != null) {
+            return open(vertx, options, external(vertx, options, owner, clock));
+        }
+        ChildRedis.Settings settings = new ChildRedis.Settings(
+                data.path(),
+                options.fsync(),
+                options.maxmemory(),
+                Objects.requireNonNullElse(System.getenv("PATH"), ""),
+                30_000,
+                10_000);
+        String shortage = memoryShortage(machineBytes(), Runtime.getRuntime().maxMemory(), settings.maxmemory());
+        if (!shortage.isEmpty()) {
+            LOG.warn("{}", shortage);
+        }
+        return ChildRedis.start(vertx, settings, clock, () -> LOG.warn("the child Redis had died and answers again"))
+                .compose(child -> {
+                    String found = child.reused() ? ", found running" : "";
+                    RedisLiveLog liveLog =
+                            new RedisLiveLog(vertx, options.settings().apply(child.address()), owner, clock);
+                    return open(vertx, liveLog, options, ATTEMPTS_CHILD)
+                            .onSuccess(facts -> LOG.info(
+                                    "{} is our own, at {}, pid {}{}",
+                                    facts.product(),
+                                    child.address(),
+                                    child.pid(),
+                                    found))
+                            .map(facts -> new LiveLogParts(
+                                    liveLog, child.address(), child, child.shipped() ? facts.with(old(facts)) : facts))
+                            .recover(failure -> child.stop().transform(ended -> Future.failedFuture(failure)));
+                });
+    }
+
+    /** The memory of the machine, or the limit of the container. */
+    private static long machineBytes() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getTotalMemorySize()
+                : Long.MAX_VALUE;
+    }
+
+    /** A warning if the server and its own Redis can outgrow the memory that they have; else empty. */
+    static String memoryShortage(long machineBytes, long heapBytes, long redisBytes) {
+        long neededBytes = heapBytes + redisBytes + BESIDE_BYTES;
+        return neededBytes <= machineBytes
+                ? ""
+                : "this machine or container has " + (machineBytes >> 20) + " MiB of memory, but the heap ("
+                        + (heapBytes >> 20)
+                        + " MiB), redis.maxmemory (" + (redisBytes >> 20) + " MiB) and the rest can take "
+                        + (neededBytes >> 20)
+                        + " MiB: the kernel may kill the server or Redis; lower redis.maxmemory, or give it more memory";
+    }
+
+    /** The live log at {@code redis.url}, not open yet. */
+    static RedisLiveLog external(Vertx vertx, Options options, PrefixOwner owner, Clock clock) {
+        return new RedisLiveLog(
+                vertx, options.settings().apply(Objects.requireNonNull(options.address())), owner, clock);
+    }
+
+    /** Opens a live log from {@link #external}. */
+    static Future<LiveLogParts> open(Vertx vertx, Options options, RedisLiveLog liveLog) {
+        RedisAddress address = Objects.requireNonNull(options.address());
+        return open(vertx, liveLog, options, ATTEMPTS)
+                .onSuccess(facts -> LOG.info("{} is at {}", facts.product(), address))
+                .map(facts -> new LiveLogParts(liveLog, address, null, facts));
+    }
+
+    private static String old(RedisFacts facts) {
+        return "there was no redis-server on the PATH, so Redis " + facts.version() + " of the jar runs; it has known"
+                + " holes (CVE-2025-49844, for instance): install redis-server and start again";
+    }
+
+    /**
+     * Opens the live log, in several attempts. The first connection of a process loads so many classes that it may fail to be made in time
+     * on a busy machine.
+     */
+    private static Future<RedisFacts> open(Vertx vertx, RedisLiveLog liveLog, Options options, int attempts) {
+        return liveLog.open(options.takePrefix()).recover(failure -> {
+            boolean again = attempts > 1
+                    && failure instanceof LiveLogException unanswered
+                    && unanswered.kind() == LiveLogException.Kind.NOT_SENT;
+            return again
+                    ? vertx.timer(RETRY_MS).compose(later -> open(vertx, liveLog, options, attempts - 1))
+                    : Future.failedFuture(failure);
+        });
+    }
+
+    /** The files that our own Redis writes; null if Redis runs elsewhere. */
+    public @Nullable AppendOnlyFile appendOnlyFile() {
+        return child == null ? null : child.appendOnlyFile();
+    }
+
+    public Future<Void> close() {
+        Future<Void> closed = liveLog.close();
+        ChildRedis ours = child;
+        return ours == null ? closed : closed.transform(ended -> ours.stop());
+    }
+}

@@ -1,0 +1,138 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierStart;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a single server, whose next start has the same data directory. A tier is only a copy, and may be away. */
+public final class LocalState implements ShardState {
+    /** Longest wait of a start for the first look at the tier. */
+    private static final long FIRST_LOOK_MS = 5_000;
+
+    private final Vertx vertx;
+    private final Found found;
+
+    private LocalState(Vertx vertx, Found found) {
+        this.vertx = vertx;
+        this.found = found;
+    }
+
+    /** Fills a new directory from the tier. Then starts Redis and lists the streams on disk, both at the same time. */
+    public static Future<ShardState> open(
+            Vertx vertx, ShardOptions options, DataDirectory data, StartSteps steps, Clock clock) {
+        StreamRecords records = new StreamRecords(data.archive());
+        return Future.succeededFuture()
+                .map(steps.next("fetching the streams from the tier"))
+                .compose(named -> fill(vertx, options, data))
+                .map(steps.next("waiting for Redis, and listing the streams on disk"))
+                .compose(filled -> {
+                    Future<StreamRecords.Listing> listed = vertx.executeBlocking(() -> OnDisk.list(records, clock));
+                    Future<LiveLogParts> live = LiveLogParts.open(vertx, options.redis(), data, clock)
+                            .onSuccess(opened -> steps.undoBy(opened::close));
+                    return Future.join(live, listed)
+                            .compose(steps::unlessStopping)
+                            .compose(both -> live.result().liveLog().registered())
+                            .compose(steps::unlessStopping)
+                            .compose(registry -> vertx.executeBlocking(() -> new Found(
+                                    data,
+                                    live.result(),
+                                    records,
+                                    listed.result().comparedWith(registry),
+                                    OnDisk.archive(vertx, options, data, steps, clock),
+                                    null,
+                                    false)));
+                })
+                .map(found -> new LocalState(vertx, found));
+    }
+
+    /**
+     * Gives a new data directory the streams that the tier has, each with its newest events. Older ones are read from the tier. Does nothing
+     * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without a tier, fails if only a
+     * tier has older events. Fails also if another server has used the tier since this directory did.
+     */
+    private static Future<DataDirectory> fill(Vertx vertx, ShardOptions options, DataDirectory data) {
+        TierSync.Options tier = options.tier();
+        if (tier == null) {
+            return vertx.executeBlocking(() -> TierStart.withoutTier(data), false);
+        }
+        return TierStart.onWorker(vertx, () -> {
+                    boolean isNew = data.reservation().read() == null
+                            && Disk.entries(data.archive()).isEmpty();
+                    if (isNew) {
+                        TierStart.fill(tier.url(), options.streams().defaults(), data);
+                    }
+                    return isNew;
+                })
+                .compose(isNew -> isNew
+                        ? Future.succeededFuture(data)
+                        : TierStart.onWorker(vertx, () -> TierStart.unlessOutdated(tier.url(), data))
+                                .timeout(FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
+                                .recover(failure -> failure instanceof TimeoutException
+                                        ? Future.succeededFuture(data)
+                                        : Future.failedFuture(failure)));
+    }
+
+    @Override
+    public Found found() {
+        return found;
+    }
+
+    @Override
+    public Future<String> redisRunId() {
+        return Future.succeededFuture(found.live().facts().runId());
+    }
+
+    @Override
+    public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
+        return vertx.executeBlocking(Executors.callable(acknowledged::force)).mapEmpty();
+    }
+
+    @Override
+    public StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
+        return onDisk;
+    }
+
+    /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */
+    @Override
+    public void removed(StreamId stream, int stripes, @Nullable TierSync tier) {
+        if (tier == null) {
+            found.records().remove(stream);
+        } else {
+            tier.purgeLater(stream, stripes);
+        }
+    }
+
+    @Override
+    public Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk) {
+        return onDisk.dropTombstone(stream);
+    }
+
+    @Override
+    public Future<Void> keep(LiveStream stream, Position through, @Nullable TierSync tier) {
+        return Future.succeededFuture();
+    }
+
+    /** If the tier doesn't answer soon, clients are let in all the same. */
+    @Override
+    public Future<?> firstLook(TierSync tier) {
+        tier.tryStoreWithBeats();
+        return Future.any(tier.upload(), vertx.timer(FIRST_LOOK_MS));
+    }
+}

@@ -1,0 +1,39 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.ShardOptions;
+import io.vertx.core.Vertx;
+import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps of a start on the data directory that both kinds of state take. They block. */
+final class OnDisk {
+    private static final Logger LOG = LoggerFactory.getLogger(OnDisk.class);
+
+    private OnDisk() {}
+
+    static StreamRecords.Listing list(StreamRecords records, Clock clock) {
+        long startNs = clock.monotonicNs();
+        StreamRecords.Listing listing = records.list();
+        long tookMs = (clock.monotonicNs() - startNs) / 1_000_000;
+        LOG.info("{} streams are on disk, listed in {} ms", listing.streams().size(), tookMs);
+        listing.bad().forEach(bad -> LOG.error("{} is left alone: {}", bad.folder(), bad.reason()));
+        return listing;
+    }
+
+    /** Opens the archives, and notes in {@code steps} how they are closed. */
+    static Archive archive(Vertx vertx, ShardOptions options, DataDirectory data, StartSteps steps, Clock clock) {
+        Archive archive = new Archive(data.archive(), options.limits(), clock::wallMs);
+        steps.undoBy(() -> vertx.executeBlocking(Executors.callable(() -> {
+            if (!archive.hasEnded()) {
+                archive.end();
+            }
+        })));
+        return archive;
+    }
+}

@@ -1,0 +1,65 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of everything that must outlive the process of a shard: the records of its streams, their tombstones, and the reservation of
+ * ids. Also decides when a folded event counts as kept. {@link LocalState} trusts the shard's disk. {@link SharedState} trusts Redis and the
+ * tier, because the next owner runs on another machine. Nothing else in a shard asks which of the two it has. Any thread.
+ */
+public interface ShardState {
+    /**
+     * The things that the previous owner has left, now ours.
+     *
+     * @param tierOwner our claim to the tier; null if the first upload makes it
+     * @param claimIsLost true if the tier knows an owner that Redis has forgotten
+     */
+    record Found(
+            DataDirectory data,
+            LiveLogParts live,
+            StreamRecords records,
+            StreamRecords.Listing listing,
+            Archive archive,
+            @Nullable TierOwner tierOwner,
+            boolean claimIsLost) {}
+
+    Found found();
+
+    // ---- ids
+
+    /** The run id of the Redis whose loss would take acknowledged events, if no replica has them. */
+    Future<String> redisRunId();
+
+    /** Makes the reservation that was just written to the data directory known to the next owner. */
+    Future<Void> keepReservation(AcknowledgedFile acknowledged);
+
+    // ---- streams; the tier is null if there is none
+
+    /** The store for the records of streams, given the one on the shard's disk. */
+    StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier);
+
+    /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
+    void removed(StreamId stream, int stripes, @Nullable TierSync tier);
+
+    /** Drops a tombstone, once the tier has nothing of its stream any more. */
+    Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk);
+
+    /** Completes when folded events count as archived for clients. Fails with a {@link Problem} if they can't be kept now. */
+    Future<Void> keep(LiveStream stream, Position through, @Nullable TierSync tier);
+
+    /** Looks at the tier before clients come, so that reads of old events find it. Fails if the shard can't run as the tier is. */
+    Future<?> firstLook(TierSync tier);
+}

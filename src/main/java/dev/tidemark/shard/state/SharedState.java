@@ -1,0 +1,81 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a cluster's shard. Its disk goes with its node, so each change is in Redis first, and a folded event counts as kept once the
+ * tier has it. {@link TakeOver} reads all that back for the next owner. There always is a tier.
+ */
+final class SharedState implements ShardState {
+    private final Vertx vertx;
+    private final Found found;
+    private final RedisLiveLog liveLog;
+
+    SharedState(Vertx vertx, Found found) {
+        this.vertx = vertx;
+        this.found = found;
+        liveLog = found.live().liveLog();
+    }
+
+    @Override
+    public Found found() {
+        return found;
+    }
+
+    /** Asks Redis, which may have failed over since the start. */
+    @Override
+    public Future<String> redisRunId() {
+        return liveLog.facts().map(RedisFacts::runId);
+    }
+
+    @Override
+    public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
+        return vertx.executeBlocking(found.data().reservation()::text).compose(liveLog::reserve);
+    }
+
+    @Override
+    public StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
+        return new SharedStreamStore(vertx, onDisk, liveLog, Objects.requireNonNull(tier));
+    }
+
+    /** Redis keeps the tombstone that counts. */
+    @Override
+    public void removed(StreamId stream, int stripes, @Nullable TierSync tier) {
+        found.records().remove(stream);
+    }
+
+    @Override
+    public Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk) {
+        return liveLog.dropTombstone(stream);
+    }
+
+    @Override
+    public Future<Void> keep(LiveStream stream, Position through, @Nullable TierSync tier) {
+        return Objects.requireNonNull(tier).keep(stream, through);
+    }
+
+    /**
+     * Waits for the tier, because there is no watermark to show before that. Then the next owner can also tell an empty tier from one whose
+     * disk isn't mounted. The node has tried the store for all its shards.
+     */
+    @Override
+    public Future<?> firstLook(TierSync tier) {
+        for (StreamRecord stream : found.listing().unfinished()) {
+            tier.purgeLater(stream.id(), stream.fixed().stripes());
+        }
+        return tier.upload().compose(looked -> tier.reached());
+    }
+}

@@ -1,0 +1,103 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.LiveLogException.Kind;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the descriptions of a shard's streams. The next owner never sees this disk, so each change is in Redis first, where
+ * {@link TakeOver} finds it. An old owner can't write there, and so changes nothing. Any thread.
+ */
+final class SharedStreamStore implements StreamStore {
+    private static final long RETRY_MS = 200;
+
+    private final Vertx vertx;
+    private final ArchiveStreamStore local;
+    private final RedisLiveLog liveLog;
+    private final TierSync tier;
+
+    SharedStreamStore(Vertx vertx, ArchiveStreamStore local, RedisLiveLog liveLog, TierSync tier) {
+        this.vertx = vertx;
+        this.local = local;
+        this.liveLog = liveLog;
+        this.tier = tier;
+    }
+
+    @Override
+    public Future<Void> create(
+            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
+        return local.create(stream, settings, createdMs, adoption);
+    }
+
+    @Override
+    public Future<Void> update(
+            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
+        String description =
+                local.revised(stream, settings, createdMs, adoption).describe();
+        return written(() -> liveLog.register(stream, description), false)
+                .compose(registered -> local.update(stream, settings, createdMs, adoption));
+    }
+
+    @Override
+    public Future<Position> fold(LiveStream stream) {
+        return local.fold(stream).compose(folded -> tier.keep(stream, folded).map(folded));
+    }
+
+    @Override
+    public Future<Void> rename(StreamId from, StreamName to, Generation next, long nowMs) {
+        return Future.failedFuture("a shard has no adopted streams");
+    }
+
+    @Override
+    public Future<Void> tombstone(StreamId stream, Map<Setting, Long> settings, long createdMs) {
+        String tombstone = new StreamRecord(stream, settings, createdMs, true).format();
+        return written(() -> liveLog.bury(stream, tombstone), false)
+                .compose(buried -> local.tombstone(stream, settings, createdMs)
+                        .recover(failure -> written(() -> liveLog.dropTombstone(stream), true)
+                                .compose(undone -> Future.failedFuture(failure))));
+    }
+
+    @Override
+    public Future<Void> remove(StreamId stream, int stripes) {
+        return local.remove(stream, stripes)
+                .onComplete(removed -> tier.purgeLater(stream, stripes))
+                .compose(removed -> tier.bury(stream));
+    }
+
+    /**
+     * Writes to Redis. A write without an answer is repeated for as long as the shard is ours. Otherwise this server might go on with a
+     * stream that its successor takes for deleted.
+     *
+     * @param inDoubt true if Redis may differ from this server already
+     */
+    private Future<Void> written(Supplier<Future<Void>> write, boolean inDoubt) {
+        return write.get().recover(failure -> {
+            Kind kind = failure instanceof LiveLogException typed ? typed.kind() : Kind.UNKNOWN;
+            boolean unknown = inDoubt || !kind.notExecuted();
+            if (unknown && kind.retryable() && !liveLog.isClosed() && !liveLog.isFenced()) {
+                return vertx.timer(RETRY_MS).compose(passed -> written(write, true));
+            }
+            return Future.failedFuture(Problem.unavailable(
+                            unknown ? Problem.Stored.UNKNOWN : Problem.Stored.NO,
+                            "the stream can't be changed now: " + failure.getMessage())
+                    .causedBy(failure));
+        });
+    }
+}

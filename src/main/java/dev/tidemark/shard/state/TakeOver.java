@@ -1,0 +1,212 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.ShardRecords;
+import dev.tidemark.tier.StopMark;
+import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.sync.TierStart;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes a cluster's shard over from its previous owner, and fills a new data directory. The tier has what was archived, and Redis has everything else: the newest events, the
+ * streams that the tier doesn't know yet, present settings, tombstones, and the ids that the previous owner may have given.
+ *
+ * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis may have lost its data.
+ */
+public final class TakeOver {
+    private final Vertx vertx;
+    private final ShardOptions options;
+    private final long epoch;
+    private final StartSteps steps;
+    private final Clock clock;
+
+    // Each is made by the first step that needs it, and the steps never overlap.
+    private volatile @Nullable Restore restore;
+    private volatile @Nullable Archive archive;
+    private volatile @Nullable RedisLiveLog connected;
+
+    /** True if the last owner has left all its events in the tier, so that a loss in Redis costs none. */
+    private volatile boolean whole;
+
+    /** @param epoch number of this owner */
+    public TakeOver(Vertx vertx, ShardOptions options, long epoch, StartSteps steps, Clock clock) {
+        this.vertx = vertx;
+        this.options = options;
+        this.epoch = epoch;
+        this.steps = steps;
+        this.clock = clock;
+    }
+
+    /**
+     * Copies and opens the streams while another owner still serves them, and changes nothing that others see. {@link #open} then copies
+     * only those that have changed in the tier.
+     */
+    public Future<Void> prepare(DataDirectory data) {
+        return TierStart.onWorker(vertx, () -> {
+                    TierOwner owner = owner(data);
+                    if (owner.newest().isEmpty()) {
+                        throw noTier();
+                    }
+                    copy(data, owner, UnaryOperator.identity());
+                    Objects.requireNonNull(restore).open(archive(data));
+                    return owner;
+                })
+                .compose(copied -> {
+                    RedisLiveLog liveLog = liveLog(data);
+                    connected = liveLog;
+                    return liveLog.connectAhead().mapEmpty();
+                });
+    }
+
+    /**
+     * Takes the shard over: in Redis first, because only then what it has can't change any more, and then in the tier.
+     *
+     * @param doubted true if other nodes know that Redis may have lost events of this shard
+     */
+    public Future<ShardState> open(DataDirectory data, boolean doubted) {
+        RedisLiveLog liveLog = Objects.requireNonNullElseGet(connected, () -> liveLog(data));
+        return LiveLogParts.open(vertx, options.redis(), liveLog).compose(live -> {
+            steps.undoBy(live::close);
+            return liveLog.confirmClaim()
+                    .compose(counted -> fill(data, liveLog))
+                    .compose(steps::unlessStopping)
+                    .compose(owner -> vertx.executeBlocking(() -> {
+                        StreamRecords records = new StreamRecords(data.archive());
+                        boolean claimIsLost = !whole && (doubted || owner.newestShardEpoch() > liveLog.claimBefore());
+                        return new ShardState.Found(
+                                data, live, records, OnDisk.list(records, clock), archive(data), owner, claimIsLost);
+                    }))
+                    .map(found -> new SharedState(vertx, found));
+        });
+    }
+
+    /** All owners of a shard go by one name, because its streams don't belong to their directories. */
+    private RedisLiveLog liveLog(DataDirectory data) {
+        return LiveLogParts.external(vertx, options.redis(), new PrefixOwner("shard", data.place(), epoch), clock);
+    }
+
+    private Archive archive(DataDirectory data) {
+        Archive same = Objects.requireNonNullElseGet(archive, () -> OnDisk.archive(vertx, options, data, steps, clock));
+        archive = same;
+        return same;
+    }
+
+    /** A number that rises while {@link #prepare} and {@link #open} get on. Any thread. */
+    public long progress() {
+        Restore underWay = restore;
+        return underWay == null ? 0 : underWay.steps();
+    }
+
+    private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
+        Restore same = Objects.requireNonNullElseGet(restore, () -> TierStart.restore(url()));
+        restore = same;
+        var unused = same.run(
+                data.archive(),
+                owner.listForRestore(),
+                present,
+                record -> TierStart.neededMs(record, options.streams().defaults()));
+    }
+
+    private StoreUrl url() {
+        return Objects.requireNonNull(options.tier()).url();
+    }
+
+    private TierOwner owner(DataDirectory data) {
+        return new TierOwner(url().open(), data.id(), epoch, data.path());
+    }
+
+    private IllegalStateException noTier() {
+        return new IllegalStateException("tier.url: there is nothing at " + url()
+                + ", where the archive of this shard was; perhaps its disk isn't mounted");
+    }
+
+    /**
+     * Fills the directory, and returns our claim to the tier.
+     *
+     * @param liveLog the live log, whose prefix is ours already, so that the previous owner can't change anything any more
+     */
+    private Future<TierOwner> fill(DataDirectory data, RedisLiveLog liveLog) {
+        Future<Map<String, String>> registered = liveLog.registered();
+        Future<String> reserved = liveLog.reserved();
+        Future<Collection<String>> tombstones = liveLog.tombstones();
+        Future<Map<StreamId, StreamRecord>> known = Future.all(registered, tombstones)
+                .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
+        Future<TierOwner> owner = claimTier(data, liveLog);
+        return Future.join(known, reserved, owner)
+                .compose(ours -> TierStart.onWorker(vertx, () -> {
+                    ShardRecords records = new ShardRecords(known.result());
+                    copy(data, owner.result(), records::present);
+                    addRest(data.archive(), records);
+                    StopMark mark = owner.result().newestMark();
+                    whole = mark != null && Objects.requireNonNull(restore).hasAllOf(mark);
+                    data.reservation().restore(whole ? "" : reserved.result());
+                    if (mark != null && whole) {
+                        data.reservation().inherit(mark.reservation());
+                    }
+                    return owner.result();
+                }));
+    }
+
+    /**
+     * Takes the tier over. Redis is asked between the look at the tier's owner and the claim, and answers only while the shard is ours. So a
+     * server that was paused during its start can't outbid its successor.
+     */
+    private Future<TierOwner> claimTier(DataDirectory data, RedisLiveLog liveLog) {
+        Future<TierOwner> owner = vertx.executeBlocking(() -> owner(data));
+        Future<String> newest = owner.compose(ours -> vertx.executeBlocking(ours::newest));
+        return newest.compose(seen -> liveLog.registered())
+                .compose(registered -> vertx.executeBlocking(() -> {
+                    if (!registered.isEmpty() && newest.result().isEmpty()) {
+                        throw noTier();
+                    }
+                    owner.result().succeed(newest.result());
+                    return owner.result();
+                }));
+    }
+
+    /** The records that Redis has. A tombstone takes the place of a description. */
+    private static Map<StreamId, StreamRecord> records(Map<String, String> registered, Collection<String> tombstones)
+            throws IOException {
+        Map<StreamId, StreamRecord> records = new HashMap<>();
+        registered.forEach((name, description) -> {
+            StreamRecord record = StreamRecord.described(name, description);
+            if (record != null) {
+                records.put(record.id(), record);
+            }
+        });
+        for (String text : tombstones) {
+            StreamRecord tombstone = StreamRecord.parse(text);
+            records.put(tombstone.id(), tombstone);
+        }
+        return records;
+    }
+
+    /** Writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
+    private void addRest(Path archive, ShardRecords known) throws IOException {
+        Predicate<StreamId> isRestored =
+                stream -> Files.exists(Archive.folderOf(archive, stream).resolve(StreamRecords.FILE));
+        known.rest(isRestored, url().open()).forEach(new StreamRecords(archive)::create);
+    }
+}

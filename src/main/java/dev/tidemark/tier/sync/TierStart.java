@@ -1,0 +1,145 @@
+package dev.tidemark.tier.sync;
+
+import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.StopMark;
+import dev.tidemark.tier.StoreTrial;
+import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.Tier;
+import dev.tidemark.tier.TierOwner;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The steps of a start that ask the tier before the shard is put together. They block, so they run {@link #onWorker}. */
+public final class TierStart {
+    private static final Logger LOG = LoggerFactory.getLogger(TierStart.class);
+
+    private static final int WORKERS = 8;
+    /** Longest time for a call on the tier's workers, which wait for another machine. */
+    private static final long CALL_HOURS_MAX = 24;
+
+    private TierStart() {}
+
+    static WorkerExecutor pool(Vertx vertx, String name, int threads) {
+        return vertx.createSharedWorkerExecutor(name, threads, CALL_HOURS_MAX, TimeUnit.HOURS);
+    }
+
+    /** Runs a step that waits for the tier. */
+    public static <T> Future<T> onWorker(Vertx vertx, Callable<T> step) {
+        WorkerExecutor pool = pool(vertx, "tidemark-tier-start", WORKERS);
+        // Vert.x interrupts the threads of a pool that nobody refers to.
+        return pool.executeBlocking(step, false).eventually(pool::close);
+    }
+
+    /** Refuses a start without a tier if only a tier has the older events of the data directory. */
+    public static DataDirectory withoutTier(DataDirectory data) {
+        Path needed = data.path().resolve(Tier.NEEDED);
+        if (Files.exists(needed)) {
+            throw new IllegalStateException(
+                    "tier.url is none, but older events of this data directory are only in the tier that it had."
+                            + " Set tier.url as before. If nobody needs these events any more, remove " + needed);
+        }
+        return data;
+    }
+
+    /**
+     * Tries the requests that the tier needs of a bucket. A store that only refuses deletions gets a warning.
+     *
+     * @param id tells this server's trial from those of others
+     * @throws IOException naming what is missing, or if the store is away
+     */
+    public static StoreUrl tryStore(StoreUrl url, String id, Path data) throws IOException {
+        if (url.directory() == null) {
+            StoreTrial trial = StoreTrial.of(url.open(), id, data);
+            if (!trial.isUsable()) {
+                throw new IOException(trial.warning());
+            }
+            if (!trial.missing().isEmpty()) {
+                LOG.warn("{}", trial.warning());
+            }
+        }
+        return url;
+    }
+
+    /** Gives a new data directory the streams that the tier has, each with its newest events. */
+    public static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
+        try {
+            Restore restore = restore(tryStore(url, data.id(), data.path()));
+            LOG.info("the data directory is new: looking for streams in {}", url);
+            data.fillArchive(directory -> {
+                int streams = restore.run(directory, record -> neededMs(record, defaults));
+                LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
+            });
+            inherit(url, restore, data);
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Goes on as after a stop in order, if the last owner has left a mark for exactly these archives. Our claim ends the mark before any
+     * client comes. If the process ends in between, the next start announces a possible loss.
+     */
+    private static void inherit(StoreUrl url, Restore restore, DataDirectory data) throws IOException {
+        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
+        String newest = owner.newest();
+        StopMark mark = owner.newestMark();
+        if (mark == null) {
+            return;
+        }
+        if (!restore.hasAllOf(mark)) {
+            LOG.warn("the last server stopped in order, but the tier doesn't have what that server left there");
+            return;
+        }
+        owner.succeed(newest);
+        data.reservation().inherit(mark.reservation());
+        LOG.info("the last server stopped in order, and the tier has all its events");
+    }
+
+    /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */
+    public static DataDirectory unlessOutdated(StoreUrl url, DataDirectory data) {
+        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
+        try {
+            var unused = owner.newest();
+            String why = owner.whyOutdated();
+            if (!why.isEmpty()) {
+                throw new IllegalStateException("tier.url: " + why);
+            }
+        } catch (IOException away) {
+            LOG.debug("the owner of the tier is looked at before the first upload: {}", away.getMessage());
+        }
+        return data;
+    }
+
+    public static Restore restore(StoreUrl url) {
+        return new Restore(
+                url.open(),
+                stream -> {
+                    if (stream.lost() > 0 || !stream.damage().isEmpty()) {
+                        LOG.error("{}: the tier lacks {} events: {}", stream.stream(), stream.lost(), stream.damage());
+                    }
+                },
+                Clock.system(),
+                state -> LOG.info("{}: {}", url, state));
+    }
+
+    /** Adopted streams get all events, because their past can become a stream of another name. */
+    public static long neededMs(StreamRecord record, StreamSettings defaults) {
+        if (record.id().generation().isAdopted()) {
+            return Long.MAX_VALUE;
+        }
+        return Restore.neededMs(defaults.givingWayTo(record.settings()));
+    }
+}

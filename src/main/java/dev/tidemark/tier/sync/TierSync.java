@@ -1,0 +1,359 @@
+package dev.tidemark.tier.sync;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StoreTrial;
+import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.Tier;
+import dev.tidemark.tier.TierFigures;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.TierUpload;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a shard's tier up to date: one worker for uploads, and some for reads. Any thread. */
+public final class TierSync {
+    private static final Logger LOG = LoggerFactory.getLogger(TierSync.class);
+    private static final int READ_WORKERS = 8;
+    /** Time for an upload that a client waits for: as long as {@code ack=archived} waits. */
+    private static final long AWAITED_NS = 10_000_000_000L;
+
+    private static final long AWAITED_RETRY_MS = 500;
+
+    /** Longest wait of a shard's deletion for its tombstone in the tier. */
+    private static final long BURY_MS = 3_000;
+
+    /** Time for which retention waits for a tier that is away and not required. */
+    private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
+
+    /** Deleted streams that are removed before uploads have their turn again. */
+    private static final int BEAT_PURGES_MAX = 256;
+
+    /** Pause between two trials of a store that lacks something. */
+    private static final long TRIAL_NS = 60_000_000_000L;
+
+    /**
+     * The settings of a tier.
+     *
+     * @param required true if nothing is trimmed before the tier has it
+     * @param maxLagMs greatest age of an archived event that the tier lacks
+     * @param uploadsPerMinute bound for uploads made for age
+     * @param localMaxAgeMs age at which files leave the local disk; {@link Units#NONE} if they stay
+     */
+    public record Options(StoreUrl url, boolean required, long maxLagMs, int uploadsPerMinute, long localMaxAgeMs) {}
+
+    /** The things that the tier needs of its shard. Asked only while the shard runs, on any thread. */
+    public interface Ports {
+        Collection<? extends LiveStream> streams();
+
+        /** The archive of a stream, and the revision of its record. */
+        TierUpload.Source source(LiveStream stream);
+
+        /** Says that a required tier has more of a stream, for which trims wait. */
+        void copied(StreamId stream);
+
+        /** Removes the last traces of a deleted stream, of which the tier has nothing any more. */
+        Future<Void> forget(StreamId stream, int stripes);
+
+        /** True if events can't wait in Redis: it is nearly full, or replicas are missing. */
+        boolean isPressed();
+
+        boolean isDiskFailing();
+
+        /** True if the previous owner stopped with everything folded. */
+        boolean wasAllFolded();
+
+        /** True if the archive accounts for every event that is known to be acknowledged. Blocks. */
+        boolean hasAllAcknowledged(LiveStream stream);
+    }
+
+    private final Vertx vertx;
+    private final Tier tier;
+    private final boolean required;
+    private final DataDirectory data;
+    private final StoreUrl url;
+    private final ObjectStore store;
+    private final Clock clock;
+    private final Ports shard;
+    private final Workers uploads;
+    /** Reads of older events, which mustn't hold up those of local files. */
+    public final Workers reads;
+
+    /** True until the bucket has passed its trial. */
+    private volatile boolean untried;
+
+    /** On the worker for uploads. */
+    private long trialAtNs;
+    /** The findings of the last trial. */
+    private volatile String lacking = "";
+
+    /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
+    private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
+
+    /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
+    private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
+
+    /** Time of the last beat that reached the tier, or of the start. */
+    private volatile long reachedNs;
+
+    /**
+     * @param owner our claim; null if the first upload makes it
+     * @param shards most shards that share the heap
+     */
+    public TierSync(
+            Vertx vertx,
+            Options options,
+            DataDirectory data,
+            @Nullable TierOwner owner,
+            int shards,
+            Ports shard,
+            Clock clock) {
+        this.vertx = vertx;
+        this.data = data;
+        this.shard = shard;
+        this.clock = clock;
+        required = options.required();
+        url = options.url();
+        store = url.open();
+        tier = new Tier(
+                store,
+                owner == null ? new TierOwner(store, data.id(), 0, data.path()) : owner,
+                data.path(),
+                shards,
+                new Tier.Pace(options.maxLagMs(), options.uploadsPerMinute(), options.localMaxAgeMs() != Units.NONE),
+                () -> shard.streams().stream().map(shard::source).toList(),
+                required ? shard::copied : stream -> {},
+                clock);
+        reachedNs = clock.monotonicNs();
+        trialAtNs = reachedNs;
+        // Pools of the same name are one, and the shards of a node must not wait for each other.
+        uploads = Workers.of(TierStart.pool(vertx, "tidemark-tier-" + data.id().substring(0, 8), 1));
+        reads = Workers.of(TierStart.pool(vertx, "tidemark-tier-read", READ_WORKERS));
+    }
+
+    /** The tier's part in one stop of the shard. */
+    public TierStop newStop() {
+        return new TierStop(vertx, shard, tier, this::uploadLast);
+    }
+
+    public ArchiveReader over(ArchiveReader local, LiveStream stream) {
+        return tier.over(local, stream.id(), stream.stripes());
+    }
+
+    public TierFigures figures() {
+        return tier.figures;
+    }
+
+    /** The mark above which nothing is trimmed. */
+    public SafeMark trimmable() {
+        return required ? tier::safe : SafeMark.NOT_NEEDED;
+    }
+
+    /**
+     * The mark up to which retention may remove files. Going beyond it costs the copy its older events, so that happens only if the tier isn't
+     * required, and has been away for long or the disk is full.
+     */
+    public SafeMark prunable() {
+        return stream -> required || !isGivenUp() ? tier.safe(stream) : Position.MAX;
+    }
+
+    private boolean isGivenUp() {
+        return !figures().isReached() && (clock.monotonicNs() - reachedNs > AWAY_NS || shard.isDiskFailing());
+    }
+
+    /** The mark up to which archive files may leave the local disk. */
+    public SafeMark leavable() {
+        return tier::readable;
+    }
+
+    /** Anything that an operator must know, in words; empty if all is well. */
+    public String warning() {
+        String warning = figures().warning();
+        if (required && (!figures().isReached() || figures().isLagging())) {
+            warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
+        }
+        if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.wasAllFolded()) {
+            warning +=
+                    "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
+        }
+        return lacking.isEmpty() || warning.isEmpty() ? lacking + warning : lacking + "; " + warning;
+    }
+
+    /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
+    public Future<?> beat() {
+        return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
+    }
+
+    /** Has the rest of a deleted stream removed with one of the next beats. */
+    public void purgeLater(StreamId stream, int stripes) {
+        deleted.put(stream, stripes);
+    }
+
+    /**
+     * Stores the tombstone of a shard's deleted stream in the tier, so that the deletion outlasts a Redis that comes back older. Completes in
+     * any case after some seconds: Redis has the tombstone, and a later beat tries again.
+     */
+    public Future<Void> bury(StreamId stream) {
+        unburied.add(stream);
+        // One call serves all clients that were waiting in line.
+        Future<?> buried = uploads.call(() -> {
+            tier.upload.bury(
+                    Stream.generate(unburied::poll).takeWhile(Objects::nonNull).toList());
+            return this;
+        });
+        return buried.timeout(BURY_MS, TimeUnit.MILLISECONDS).<Void>mapEmpty().otherwiseEmpty();
+    }
+
+    /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */
+    private Future<Void> purge() {
+        List<StreamId> some = deleted.keySet().stream().limit(BEAT_PURGES_MAX).toList();
+        if (some.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        return uploads.call(() -> tier.upload.remove(some))
+                .compose(gone -> Future.join(gone.stream().map(this::forget).toList()))
+                .mapEmpty();
+    }
+
+    private Future<Void> forget(StreamId stream) {
+        return shard.forget(stream, deleted.getOrDefault(stream, 1)).onSuccess(dropped -> deleted.remove(stream));
+    }
+
+    /** Uploads what is due, once. */
+    public Future<?> upload() {
+        return uploads.call(() -> {
+            tier.upload.beat(required && shard.isPressed());
+            tryStore();
+            if (figures().isReached()) {
+                reachedNs = clock.monotonicNs();
+                if (required) {
+                    uploadUrgent();
+                }
+            }
+            return this;
+        });
+    }
+
+    /** Has a bucket tried until nothing is missing. A server that has its data runs in any case, so the findings go to log and health. */
+    public void tryStoreWithBeats() {
+        untried = url.directory() == null;
+    }
+
+    private void tryStore() {
+        if (!untried || clock.monotonicNs() - trialAtNs < 0) {
+            return;
+        }
+        try {
+            String found = StoreTrial.of(store, data.id(), data.path()).warning();
+            if (found.isEmpty()) {
+                untried = false;
+            } else if (!found.equals(lacking)) {
+                LOG.warn("{}", found);
+            }
+            lacking = found;
+        } catch (IOException away) {
+            LOG.debug("the store is tried later: {}", away.getMessage());
+        }
+        trialAtNs = clock.monotonicNs() + TRIAL_NS;
+    }
+
+    /** Uploads events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
+    private void uploadUrgent() throws IOException {
+        tier.upload.now(shard.streams().stream()
+                .filter(this::isUrgent)
+                .map(shard::source)
+                .toList());
+    }
+
+    private boolean isUrgent(LiveStream stream) {
+        return !stream.id().generation().isAdopted() && stream.foldSoonThrough().isAfter(tier.safe(stream.id()));
+    }
+
+    /** True if there are events that only this server may have. Any thread. */
+    public boolean hasUrgent() {
+        return shard.streams().stream().anyMatch(this::isUrgent);
+    }
+
+    /** Fails if the last call didn't reach the tier. */
+    public Future<Void> reached() {
+        return figures().isReached()
+                ? Future.succeededFuture()
+                : Future.failedFuture("the tier doesn't answer: " + warning());
+    }
+
+    /** Uploads folded events for a client who waits. Fails with a {@link Problem} if the tier doesn't take them. */
+    public Future<Void> keep(LiveStream stream, Position through) {
+        return keep(stream, through, clock.monotonicNs());
+    }
+
+    private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
+        BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
+        BooleanSupplier kept = () -> !tier.safe(stream.id()).isBefore(through);
+        return uploads.call(() -> {
+                    // One upload serves all clients that were waiting in line.
+                    if (!kept.getAsBoolean() && awaited.getAsBoolean()) {
+                        tier.upload.now(shard.source(stream));
+                    }
+                    return this;
+                })
+                .transform(tried -> {
+                    if (kept.getAsBoolean()) {
+                        return Future.succeededFuture();
+                    }
+                    if (awaited.getAsBoolean() && stream.isOurs()) {
+                        return vertx.timer(AWAITED_RETRY_MS).compose(passed -> keep(stream, through, sinceNs));
+                    }
+                    return Future.failedFuture(new Problem(
+                            Problem.Kind.UNAVAILABLE,
+                            "stream '" + stream.name() + "' can't be copied to object storage now"));
+                });
+    }
+
+    /** Uploads nothing more, because another server does that from now on. */
+    public void end() {
+        tier.upload.stop();
+    }
+
+    /** Uploads everything that is folded, and the tombstones. */
+    public Future<?> uploadAll() {
+        return uploads.call(() -> {
+            tier.upload.finish();
+            if (figures().isReached()) {
+                var unused = tier.upload.remove(List.copyOf(deleted.keySet()));
+            }
+            return this;
+        });
+    }
+
+    /** The same for a stop after which no other owner goes on with the deletions. */
+    private Future<?> uploadLast() {
+        return uploadAll()
+                .compose(uploaded -> uploads.call(() -> {
+                    tier.upload.finishDeleting();
+                    return this;
+                }));
+    }
+}

@@ -1,0 +1,111 @@
+package dev.tidemark.shard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.event.Limits;
+import dev.tidemark.http.Health.Status;
+import dev.tidemark.livelog.process.AppendOnlyFile;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DiskWatchTest {
+    private static final long MIB = 1 << 20;
+
+    @TempDir
+    private Path data;
+
+    private long freeBytes;
+    private long leftBytes = -1;
+    private String trouble = "";
+
+    @Test
+    void appendsAreRefusedBeforeTheDiskIsFullAndGoOnWhenThereIsRoom() throws IOException {
+        DiskWatch watch = watch(true);
+        look(watch, 1_000);
+        assertTrue(leftBytes > 200 * MIB && leftBytes < 400 * MIB, "left: " + leftBytes);
+        assertEquals(Status.OK, watch.state().status());
+
+        look(watch, 90);
+        assertEquals(0, leftBytes);
+        assertEquals(Status.FAILING, watch.state().status());
+        assertTrue(watch.state().detail().startsWith("appends are refused: the disk of " + data), trouble);
+        assertTrue(trouble.contains(" 90 MiB are free, and 96 MiB are kept"), trouble);
+
+        look(watch, 100);
+        assertEquals(0, leftBytes, "a little more isn't enough: it would come and go");
+        look(watch, 120);
+        assertEquals((24 + 16) * MIB / 3, leftBytes);
+        assertTrue(watch.state().status() != Status.FAILING, watch.state().detail());
+    }
+
+    @Test
+    void aNetworkFileSystemGetsAWarning() {
+        DiskWatch.Disks mounted = new DiskWatch.Disks() {
+            @Override
+            public DiskWatch.Space of(Path directory) {
+                return new DiskWatch.Space(1L << 40, 1L << 40);
+            }
+
+            @Override
+            public String type(Path directory) {
+                return "nfs4";
+            }
+        };
+        DiskWatch watch = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, mounted);
+        watch.look();
+        assertEquals(Status.WARNING, watch.state().status());
+        assertTrue(watch.state().detail().contains("network file system (nfs4)"));
+    }
+
+    @Test
+    void roomIsKeptForRedisToWriteItsFileAnew() throws IOException {
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 20);
+        DiskWatch watch = watch(true);
+        look(watch, 110);
+        assertEquals(0, leftBytes);
+
+        sized(data.resolve("temp-rewriteaof-7.aof"), 15);
+        look(watch, 116);
+        assertEquals(0, leftBytes);
+        look(watch, 117);
+        assertEquals((16 + 16) * MIB / 3, leftBytes, "most of it is written already");
+    }
+
+    private static void sized(Path path, long mib) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.setLength(mib * MIB);
+        }
+    }
+
+    @Test
+    void aFullDiskRefusesNothingIfRedisRunsElsewhere() {
+        DiskWatch watch = watch(false);
+        look(watch, 10);
+        assertEquals(-1, leftBytes);
+        assertEquals(Status.FAILING, watch.state().status(), "but folds stop");
+    }
+
+    private DiskWatch watch(boolean ownRedis) {
+        return new DiskWatch(
+                data,
+                data,
+                new Archive(data, Limits.DEFAULT).troubles(),
+                ownRedis ? new AppendOnlyFile(data, 0, () -> {}) : null,
+                (left, why) -> {
+                    leftBytes = left;
+                    trouble = why;
+                },
+                directory -> new DiskWatch.Space(freeBytes, 10_000 * MIB));
+    }
+
+    private void look(DiskWatch watch, long freeMib) {
+        freeBytes = freeMib * MIB;
+        watch.look();
+    }
+}
