@@ -741,24 +741,24 @@ class TierIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aLongerSegmentOfAnEarlierOwnerCountsOnlyInAShard(boolean ofShard) throws IOException {
+    void aLongerSegmentOfAnEarlierOwnerCountsOnlyInAShard(boolean appointed) throws IOException {
         losing = false;
         StreamArchive longer = files.open(dir.resolve("longer"));
         StreamArchive shorter = files.open(dir.resolve("shorter"));
         ArchiveContract.fold(shorter, fold(longer, 0, 130));
         List<Event> more = fold(longer, 1_000, 20);
         fold(longer, 2_000, 20);
-        uploaded(claim(ofShard ? 1 : 0), longer);
+        uploaded(claim(appointed ? 1 : 0), longer);
         Closeable late = delaySegment();
-        Tier second = uploaded(claim(ofShard ? 2 : 0), shorter);
+        Tier second = uploaded(claim(appointed ? 2 : 0), shorter);
         ArchiveContract.fold(shorter, more);
         second.upload.finish();
         late.close();
 
         StreamArchive third = newest("third");
         assertSameReads(
-                ofShard ? longer : shorter,
-                uploaded(claim(ofShard ? 3 : 0), third).over(third, third.id(), 1));
+                appointed ? longer : shorter,
+                uploaded(claim(appointed ? 3 : 0), third).over(third, third.id(), 1));
     }
 
     @Test
