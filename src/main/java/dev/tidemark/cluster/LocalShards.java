@@ -222,7 +222,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public boolean isFenced(int number) {
-        return server(number).shard().handOver().isFenced();
+        return server(number).shard().isFenced();
     }
 
     @Override

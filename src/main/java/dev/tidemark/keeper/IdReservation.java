@@ -70,13 +70,13 @@ public final class IdReservation {
             long lostBelowMs,
             LastAcknowledged acknowledged,
             boolean alone) {
-        this.lostBelowMs = believable(lostBelowMs, clock);
+        this.lostBelowMs = believable(lostBelowMs, clock.wallMs());
         this.acknowledged = acknowledged;
         this.store = store;
         this.clock = clock;
         boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
         // Frontiers may have reached the time at which the predecessor's ids began. They never go back.
-        this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : believable(startMs, clock);
+        this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : believable(startMs, clock.wallMs());
         this.furthestMs = startMs < CheckedClock.END_MS ? startMs : EventId.LAST_MS;
         this.cleanStart = cleanStart;
         first = startMs == 0;
@@ -87,13 +87,13 @@ public final class IdReservation {
      * A time that was written to disk, or about the present time if the clock had passed {@link CheckedClock#END_MS} then. Events that were
      * really stored at such times are found in the streams.
      */
-    public static long believable(long writtenMs, Clock clock) {
-        return writtenMs < CheckedClock.END_MS ? writtenMs : clock.wallMs() + AHEAD_MS;
+    public static long believable(long writtenMs, long nowMs) {
+        return writtenMs < CheckedClock.END_MS ? writtenMs : nowMs + AHEAD_MS;
     }
 
     /** A time above all ids that may have been given out until now, if {@code writtenMs} is known but may be too low. */
-    public static long above(long writtenMs, Clock clock) {
-        return Math.max(believable(writtenMs, clock), clock.wallMs()) + AHEAD_MS;
+    public static long above(long writtenMs, long nowMs) {
+        return Math.max(believable(writtenMs, nowMs), nowMs) + AHEAD_MS;
     }
 
     /** The predecessor's H, or about the present time if that H was far ahead and isn't needed. */

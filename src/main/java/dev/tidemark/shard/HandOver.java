@@ -1,20 +1,11 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.event.id.Position;
-import dev.tidemark.fold.FoldWorkers;
-import dev.tidemark.keeper.KeeperGroup;
-import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.shard.state.ShardState;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
-import io.vertx.core.Vertx;
-import java.util.Collection;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 
-/** The steps by which a cluster's shard leaves its streams to the next owner. On the shard's context. */
+/**
+ * The steps by which a cluster's shard leaves its streams to the next owner, and their order. A new step is a method of {@link Ports}, a call
+ * here, and its work in {@link HandOverParts}. The simulations run this class with ports of their own. On the shard's context.
+ */
 public final class HandOver {
     private static final long QUIET_LOOK_MS = 10;
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
@@ -22,45 +13,56 @@ public final class HandOver {
     /** Longest time for which a leaving shard uploads events that Redis has lost. */
     private static final long RESCUE_MS = 3_000;
 
-    private final Vertx vertx;
-    private final ShardState.Found found;
-    private final Collection<KeeperStream> streams;
-    private final KeeperGroup keepers;
-    private final FoldWorkers fold;
-    private final TierSync tier;
-    private final ShardIds ids;
+    /** The parts of a running shard. */
+    public interface Ports {
+        /** True if Redis has lost our claim, and all that we have written since. */
+        boolean isUndone();
 
-    /** @param streams a live view */
-    HandOver(
-            Vertx vertx,
-            ShardState.Found found,
-            Collection<KeeperStream> streams,
-            KeeperGroup keepers,
-            FoldWorkers fold,
-            TierSync tier,
-            ShardIds ids) {
-        this.vertx = vertx;
-        this.found = found;
-        this.streams = streams;
-        this.keepers = keepers;
-        this.fold = fold;
-        this.tier = tier;
-        this.ids = ids;
+        /** True if there are events that only this shard may have. */
+        boolean hasUrgent();
+
+        /** True if a stream ends with a loss that no event follows. */
+        boolean hasLossAtEnd();
+
+        /** Makes the events in acceptance windows final, so that they can be folded. */
+        void endWindows();
+
+        Future<?> foldOpenStreams();
+
+        /** Uploads all folded events. Fails if the tier doesn't answer. */
+        Future<Void> upload();
+
+        /** Stops the keepers that have answered every append. True if these were all keepers. */
+        Future<Boolean> stopKeepersIfQuiet();
+
+        void endFoldsAndUploads();
+
+        /** Writes to Redis that the shard stopped in order, and where its ids and frontiers stand. */
+        Future<Void> leaveNote();
+
+        /** Writes the same to the tier, if the tier has every event. Never fails. */
+        Future<?> leaveMark();
+
+        Future<?> closeLiveLog();
+
+        /** The data directory, for a message. */
+        String directory();
+
+        Future<?> pause(long ms);
+
+        /** The result of a step, or a failure after that time. The step goes on. */
+        Future<Void> within(long ms, Future<Void> step);
     }
 
-    /** True if the shard has lost its prefix or its tier for good. Any thread. */
-    public boolean isFenced() {
-        return found.live().liveLog().isFenced()
-                || Objects.requireNonNull(found.tierOwner()).isFenced();
+    private final Ports shard;
+
+    public HandOver(Ports shard) {
+        this.shard = shard;
     }
 
     /** Folds and uploads the streams that are in use. Appends go on meanwhile. */
     public Future<Void> flush() {
-        List<Future<Position>> folds = streams.stream()
-                .filter(stream -> stream.snapshot().isOpen())
-                .map(fold::foldAll)
-                .toList();
-        return Future.join(folds).transform(folded -> tier.uploadAll()).compose(uploaded -> tier.reached());
+        return shard.foldOpenStreams().transform(folded -> shard.upload());
     }
 
     /**
@@ -68,43 +70,39 @@ public final class HandOver {
      * this call fails, and the stripe's fence tells the next owner of the loss.
      */
     public Future<Void> release() {
-        return (tier.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> releaseWhenQuiet());
+        return (shard.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> releaseWhenQuiet());
     }
 
     private Future<Void> releaseWhenQuiet() {
-        return keepers.stopIfQuiet().compose(stopped -> {
+        return shard.stopKeepersIfQuiet().compose(stopped -> {
             if (!stopped) {
-                return vertx.timer(QUIET_LOOK_MS).compose(passed -> releaseWhenQuiet());
+                return shard.pause(QUIET_LOOK_MS).compose(passed -> releaseWhenQuiet());
             }
-            fold.end();
-            tier.end();
+            shard.endFoldsAndUploads();
             return tellNextOwner()
-                    .transform(written -> found.live().close())
-                    .compose(closed -> tier.hasUrgent()
-                            ? Future.failedFuture("Redis and the tier may lack events that stay in "
-                                    + found.data().path())
+                    .transform(written -> shard.closeLiveLog())
+                    .compose(closed -> shard.hasUrgent()
+                            ? Future.failedFuture(
+                                    "Redis and the tier may lack events that stay in " + shard.directory())
                             : Future.succeededFuture());
         });
     }
 
     /** Without this, the next owner goes on at the end of our reservation, as after a kill. */
     private Future<Void> tellNextOwner() {
-        return streams.stream().anyMatch(LiveStream::hasLossAtEnd)
-                ? Future.succeededFuture()
-                : ids.handOver(streams).timeout(CONFIRM_MS, TimeUnit.MILLISECONDS);
+        return shard.hasLossAtEnd() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.leaveNote());
     }
 
     /** Uploads all events if Redis has lost our claim. Nobody else has them, and the next owner doesn't read this disk. */
     public Future<Void> abandon() {
-        if (!found.live().liveLog().isUndone()) {
+        if (!shard.isUndone()) {
             return Future.succeededFuture();
         }
-        streams.forEach(keepers::endWindow);
-        return rescue().compose(uploaded ->
-                tier.newStop().leaveMark(ids.handOverText(streams)).mapEmpty());
+        shard.endWindows();
+        return rescue().compose(uploaded -> shard.leaveMark().mapEmpty());
     }
 
     private Future<Void> rescue() {
-        return flush().timeout(RESCUE_MS, TimeUnit.MILLISECONDS);
+        return shard.within(RESCUE_MS, flush());
     }
 }

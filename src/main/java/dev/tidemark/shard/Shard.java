@@ -260,7 +260,14 @@ public final class Shard {
 
     /** The steps for a stop after which another owner goes on. They need a tier. */
     public HandOver handOver() {
-        return new HandOver(vertx, state.found(), streams.view(), keepers, fold, Objects.requireNonNull(tier), ids);
+        return new HandOver(new HandOverParts(
+                vertx, state.found(), streams.view(), keepers, fold, Objects.requireNonNull(tier), ids));
+    }
+
+    /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
+    public boolean isFenced() {
+        return liveLog.isFenced()
+                || Objects.requireNonNull(state.found().tierOwner()).isFenced();
     }
 
     // ---- for the process

@@ -9,15 +9,20 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.recovery.AcknowledgedEntries;
+import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.shard.state.ShardState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
 import java.util.concurrent.Executors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The reservation of a shard's ids: begins where the previous owner's may have ended, and tells the next owner where it ends. Any thread. */
 final class ShardIds {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardIds.class);
+
     private final Vertx vertx;
     private final ShardState state;
     private final ReservationFile file;
@@ -27,7 +32,7 @@ final class ShardIds {
 
     final IdReservation ids;
 
-    /** Finds out what the previous owner left, and reserves new ids. Blocks. */
+    /** Gathers the evidence of what the previous owner left, and reserves new ids. Blocks. */
     ShardIds(Vertx vertx, ShardState state, boolean hasTier, StartSteps steps, Clock clock) {
         this.vertx = vertx;
         this.state = state;
@@ -37,23 +42,21 @@ final class ShardIds {
         acknowledged = opened;
         file = found.data().reservation();
         archived = found.archive().newest();
-        boolean hadStreams = hasTier && !found.listing().streams().isEmpty();
-        before = RecoveredState.of(
-                file,
-                acknowledged,
+        before = RecoveredState.of(new Evidence(
+                Evidence.Reserved.in(file),
+                Evidence.Acknowledged.in(acknowledged),
                 archived,
-                hadStreams,
-                found.claimIsLost(),
-                found.live().facts(),
-                clock);
+                Evidence.Redis.of(found.live().facts()),
+                hasTier && !found.listing().streams().isEmpty(),
+                found.claims(),
+                clock.wallMs()));
+        if (!before.doubt().isEmpty()) {
+            LOG.warn("{}, and Redis was restarted: what was acknowledged last may be lost", before.doubt());
+        }
         CallerContext callers = CallerContext.of(vertx);
-        ids = new IdReservation(
+        ids = before.ids(
                 (highMs, startMs) -> callers.here(reserve(highMs, startMs)),
                 clock,
-                before.startMs(),
-                before.clean(),
-                before.stop(),
-                before.lostBelowMs(),
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown()),
                 found.live().liveLog().isAlone());
         ids.begin();
@@ -61,7 +64,7 @@ final class ShardIds {
 
     private Future<Void> reserve(long highMs, long startMs) {
         return holder().compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
-                    file.write(ReservationFile.Reservation.running(highMs, startMs, holder, before.lostBelowMs()));
+                    file.write(before.running(highMs, startMs, holder));
                     acknowledged.reached(archived);
                 })))
                 .compose(written -> state.keepReservation(acknowledged));
@@ -76,23 +79,20 @@ final class ShardIds {
 
     /** Writes down that the shard stopped in order, with everything folded. Blocks. */
     void writeStop(Collection<KeeperStream> streams) {
-        file.write(stopped(ids.stop(streams), state.found().live().facts().runId()));
+        file.write(before.stopped(
+                ids, ids.stop(streams), state.found().live().facts().runId()));
     }
 
     /** Tells the next owner, through Redis, where ids and frontiers stand. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
-        return holder().compose(holder -> state.found().live().liveLog().reserve(file.format(stopped(stop, holder))));
+        return holder().compose(holder ->
+                state.found().live().liveLog().reserve(file.format(before.stopped(ids, stop, holder))));
     }
 
     /** The same as text, for a mark in the tier. */
     String handOverText(Collection<KeeperStream> streams) {
-        return file.format(
-                stopped(ids.handOver(streams), state.found().live().facts().runId()));
-    }
-
-    private ReservationFile.Reservation stopped(IdReservation.Stop stop, String redis) {
-        long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
-        return new ReservationFile.Reservation(highMs, true, redis, stop.ms(), ids.lostBelowMs(), stop.frontiers());
+        return file.format(before.stopped(
+                ids, ids.handOver(streams), state.found().live().facts().runId()));
     }
 }

@@ -152,11 +152,6 @@ public final class ReservationFile {
         return highestMs;
     }
 
-    /** True if the server that this file was read from also had an {@link AcknowledgedFile} in this directory. */
-    public synchronized boolean hadAcknowledgements() {
-        return highestMs > 0 && !restored;
-    }
-
     /** True if the reservation came from another data directory, without the archive that was there. */
     public synchronized boolean isRestored() {
         return restored;

@@ -1,91 +1,118 @@
 package dev.tidemark.shard.recovery;
 
-import dev.tidemark.archive.data.AcknowledgedFile;
-import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.IdReservation;
-import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.runtime.Clock;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The state that the previous server left, as far as it can be believed. The files of the data directory, Redis and the archive may come
- * from different times: perhaps a disk was restored, or Redis lost its newest part.
+ * The state that the previous owner left, as far as it can be believed. A pure function of the {@link Evidence}.
  *
  * @param startMs time at which ids go on, Unix milliseconds
- * @param clean true if the previous server stopped in order
- * @param stop positions of the streams when that server stopped
+ * @param clean true if the previous owner stopped in order
+ * @param stop positions of the streams when that owner stopped
  * @param lostBelowMs events that were acknowledged before this time may be lost behind the last one found, Unix milliseconds; 0 if none may
  *     be lost
  * @param lastIsKnown true if all of its acknowledgements are written down; then each stripe sees at its opening exactly what Redis lacks
+ * @param doubt the reason why this start suspects a new loss, for the log; empty if it suspects none
  */
 public record RecoveredState(
-        long startMs, boolean clean, IdReservation.Stop stop, long lostBelowMs, boolean lastIsKnown) {
-    private static final Logger LOG = LoggerFactory.getLogger(RecoveredState.class);
+        long startMs, boolean clean, IdReservation.Stop stop, long lostBelowMs, boolean lastIsKnown, String doubt) {
 
-    /**
-     * @param archived the newest event that the archives knew at the start
-     * @param hadStreams true if a tier may have brought streams. They prove that there was a previous server, also without any event.
-     * @param claimIsLost true if the tier knows an owner of the shard that Redis has forgotten
-     */
-    public static RecoveredState of(
-            ReservationFile file,
-            AcknowledgedFile acknowledged,
-            Position archived,
-            boolean hadStreams,
-            boolean claimIsLost,
-            RedisFacts redis,
-            Clock clock) {
-        ReservationFile.Reservation before = file.read();
-        boolean older = ((before == null || claimIsLost) && hadStreams)
-                || isOlder(file, before == null ? 0 : before.highMs(), acknowledged, archived);
-        if (before == null && !older) {
-            return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, acknowledged.isExact());
+    public static RecoveredState of(Evidence evidence) {
+        Reservation last = evidence.reserved().last();
+        boolean exact = evidence.acknowledged().isExact();
+        boolean outdated = isOutdated(evidence);
+        if (last == null && !outdated) {
+            return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, exact, "");
         }
-        ReservationFile.Reservation left = before == null ? ReservationFile.Reservation.running(0, null) : before;
-        long startMs = older ? IdReservation.above(Math.max(left.highMs(), archived.ms()), clock) : left.highMs();
-        String doubt = older
-                ? "the archive is newer than the rest of the data directory"
-                : doubt(left, redis, acknowledged, file);
-        long lostBelowMs = left.lostBelowMs();
+        Reservation left = last == null ? Reservation.running(0, null) : last;
+        boolean restored = evidence.reserved().isRestored();
+        long startMs = outdated
+                ? IdReservation.above(
+                        Math.max(left.highMs(), evidence.archived().ms()), evidence.nowMs())
+                : left.highMs();
         // A Redis that has been running since then has lost nothing, unless the old reservation came from there.
-        boolean doubted = !doubt.isEmpty() && (left.doubts(redis.runId()) || (older && file.isRestored()));
-        if (doubted) {
-            LOG.warn("{}, and Redis was restarted: what was acknowledged last may be lost", doubt);
-            lostBelowMs = Math.max(lostBelowMs, startMs);
-        }
+        boolean redisMayHaveLost = left.doubts(evidence.redis().runId()) || (outdated && restored);
+        String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
+        String doubt = redisMayHaveLost ? reason : "";
+        long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         return new RecoveredState(
                 startMs,
-                left.clean() && !older && !doubted,
-                new IdReservation.Stop(left.stoppedMs(), left.frontiers(), !file.isRestored()),
-                IdReservation.believable(lostBelowMs, clock),
-                acknowledged.isExact() && !older);
+                left.clean() && !outdated && doubt.isEmpty(),
+                new IdReservation.Stop(left.stoppedMs(), left.frontiers(), !restored),
+                IdReservation.believable(lostBelowMs, evidence.nowMs()),
+                exact && !outdated,
+                doubt);
+    }
+
+    // ---- the rules
+
+    /** True if an owner has run that the reservation and the acknowledgements know nothing of. */
+    private static boolean isOutdated(Evidence evidence) {
+        boolean ownerIsForgotten = evidence.reserved().last() == null || isLost(evidence.claims());
+        return (ownerIsForgotten && evidence.hadStreams()) || archiveIsNewer(evidence);
+    }
+
+    /** True if Redis has forgotten an owner, and perhaps events of it that the tier lacks. */
+    private static boolean isLost(Evidence.Claims claims) {
+        return !claims.tierIsWhole() && (claims.doubted() || claims.epochInTier() > claims.epochInRedis());
     }
 
     /** True if the archive has events that the rest of the data directory can't know. */
-    private static boolean isOlder(
-            ReservationFile file, long highMs, AcknowledgedFile acknowledged, Position archived) {
+    private static boolean archiveIsNewer(Evidence evidence) {
+        Position archived = evidence.archived();
+        Reservation last = evidence.reserved().last();
+        long reservedMs =
+                Math.max(last == null ? 0 : last.highMs(), evidence.reserved().highestMs());
+        Evidence.Acknowledged acknowledged = evidence.acknowledged();
         return !archived.equals(Position.ZERO)
-                && (archived.ms() >= Math.max(highMs, file.highestMs())
-                        || (acknowledged.isExact() && archived.isAfter(acknowledged.newest())));
+                && (archived.ms() >= reservedMs || (acknowledged.isExact() && archived.isAfter(acknowledged.newest())));
     }
 
     /**
      * The reason why a restarted Redis may lack acknowledged events. Empty if there is none, or if each stripe will see the loss at its
      * opening.
      */
-    private static String doubt(
-            ReservationFile.Reservation left, RedisFacts redis, AcknowledgedFile acknowledged, ReservationFile file) {
-        if ((left.clean() && !file.isRestored()) || acknowledged.isExact()) {
+    private static String doubt(Reservation left, Evidence evidence) {
+        boolean ownDirectory = !evidence.reserved().isRestored();
+        if ((left.clean() && ownDirectory) || evidence.acknowledged().isExact()) {
             return "";
         }
-        if (file.hadAcknowledgements() && !acknowledged.isKnown()) {
+        boolean hadAcknowledgements = ownDirectory && evidence.reserved().highestMs() > 0;
+        if (hadAcknowledgements && !evidence.acknowledged().isKnown()) {
             return "the file of the last acknowledgements is missing";
         }
-        if (redis.promoted()) {
+        if (evidence.redis().promoted()) {
             return "the machine was restarted, Redis was a replica";
         }
-        return redis.syncsAlways() ? "" : "the machine was restarted, Redis doesn't sync always";
+        return evidence.redis().syncsAlways() ? "" : "the machine was restarted, Redis doesn't sync always";
+    }
+
+    // ---- going on from here
+
+    /**
+     * The ids of the new owner.
+     *
+     * @param alone true if no connection of the previous owner is left
+     */
+    public IdReservation ids(IdReservation.Store store, Clock clock, LastAcknowledged acknowledged, boolean alone) {
+        return new IdReservation(store, clock, startMs, clean, stop, lostBelowMs, acknowledged, alone);
+    }
+
+    /**
+     * The evidence that the new owner leaves while it runs. A suspected loss is passed on, for streams that aren't opened meanwhile.
+     *
+     * @param redis run id of the Redis whose loss would take acknowledged events
+     */
+    public Reservation running(long highMs, long fromMs, String redis) {
+        return Reservation.running(highMs, fromMs, redis, lostBelowMs);
+    }
+
+    /** The evidence that the new owner leaves when it stops in order. */
+    public Reservation stopped(IdReservation ids, IdReservation.Stop at, String redis) {
+        long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
+        return new Reservation(highMs, true, redis, at.ms(), lostBelowMs, at.frontiers());
     }
 }

@@ -11,6 +11,7 @@ import dev.tidemark.keeper.StreamStore;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
@@ -57,7 +58,7 @@ public final class LocalState implements ShardState {
                                     listed.result().comparedWith(registry),
                                     OnDisk.archive(vertx, options, data, steps, clock),
                                     null,
-                                    false)));
+                                    Evidence.Claims.NONE)));
                 })
                 .map(found -> new LocalState(vertx, found));
     }

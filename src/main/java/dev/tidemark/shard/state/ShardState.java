@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.sync.TierSync;
@@ -25,7 +26,7 @@ public interface ShardState {
      * The things that the previous owner has left, now ours.
      *
      * @param tierOwner our claim to the tier; null if the first upload makes it
-     * @param claimIsLost true if the tier knows an owner that Redis has forgotten
+     * @param claims the claims of earlier owners
      */
     record Found(
             DataDirectory data,
@@ -34,7 +35,7 @@ public interface ShardState {
             StreamRecords.Listing listing,
             Archive archive,
             @Nullable TierOwner tierOwner,
-            boolean claimIsLost) {}
+            Evidence.Claims claims) {}
 
     Found found();
 

@@ -47,9 +47,6 @@ public final class TakeOver {
     private volatile @Nullable Archive archive;
     private volatile @Nullable RedisLiveLog connected;
 
-    /** True if the last owner has left all its events in the tier, so that a loss in Redis costs none. */
-    private volatile boolean whole;
-
     /** @param epoch number of this owner */
     public TakeOver(Vertx vertx, ShardOptions options, long epoch, StartSteps steps, Clock clock) {
         this.vertx = vertx;
@@ -81,25 +78,26 @@ public final class TakeOver {
     }
 
     /**
-     * Takes the shard over: in Redis first, because only then what it has can't change any more, and then in the tier.
+     * Takes the shard over, in the order of {@link Succession}.
      *
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
     public Future<ShardState> open(DataDirectory data, boolean doubted) {
-        RedisLiveLog liveLog = Objects.requireNonNullElseGet(connected, () -> liveLog(data));
-        return LiveLogParts.open(vertx, options.redis(), liveLog).compose(live -> {
-            steps.undoBy(live::close);
-            return liveLog.confirmClaim()
-                    .compose(counted -> fill(data, liveLog))
-                    .compose(steps::unlessStopping)
-                    .compose(owner -> vertx.executeBlocking(() -> {
-                        StreamRecords records = new StreamRecords(data.archive());
-                        boolean claimIsLost = !whole && (doubted || owner.newestShardEpoch() > liveLog.claimBefore());
-                        return new ShardState.Found(
-                                data, live, records, OnDisk.list(records, clock), archive(data), owner, claimIsLost);
-                    }))
-                    .map(found -> new SharedState(vertx, found));
-        });
+        Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)));
+        return Succession.run(claiming, doubted)
+                .compose(steps::unlessStopping)
+                .compose(claims -> vertx.executeBlocking(() -> {
+                    StreamRecords records = new StreamRecords(data.archive());
+                    return new ShardState.Found(
+                            data,
+                            claiming.live.result(),
+                            records,
+                            OnDisk.list(records, clock),
+                            archive(data),
+                            claiming.owner.result(),
+                            claims);
+                }))
+                .map(found -> new SharedState(vertx, found));
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
@@ -142,48 +140,98 @@ public final class TakeOver {
                 + ", where the archive of this shard was; perhaps its disk isn't mounted");
     }
 
-    /**
-     * Fills the directory, and returns our claim to the tier.
-     *
-     * @param liveLog the live log, whose prefix is ours already, so that the previous owner can't change anything any more
-     */
-    private Future<TierOwner> fill(DataDirectory data, RedisLiveLog liveLog) {
-        Future<Map<String, String>> registered = liveLog.registered();
-        Future<String> reserved = liveLog.reserved();
-        Future<Collection<String>> tombstones = liveLog.tombstones();
-        Future<Map<StreamId, StreamRecord>> known = Future.all(registered, tombstones)
-                .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
-        Future<TierOwner> owner = claimTier(data, liveLog);
-        return Future.join(known, reserved, owner)
-                .compose(ours -> TierStart.onWorker(vertx, () -> {
-                    ShardRecords records = new ShardRecords(known.result());
-                    copy(data, owner.result(), records::present);
-                    addRest(data.archive(), records);
-                    StopMark mark = owner.result().newestMark();
-                    whole = mark != null && Objects.requireNonNull(restore).hasAllOf(mark);
-                    data.reservation().restore(whole ? "" : reserved.result());
-                    if (mark != null && whole) {
-                        data.reservation().inherit(mark.reservation());
-                    }
-                    return owner.result();
-                }));
-    }
+    /** Does the steps of a {@link Succession}, and keeps the result of each for the later ones. */
+    private final class Claiming implements Succession.Ports {
+        private final DataDirectory data;
+        private final RedisLiveLog liveLog;
 
-    /**
-     * Takes the tier over. Redis is asked between the look at the tier's owner and the claim, and answers only while the shard is ours. So a
-     * server that was paused during its start can't outbid its successor.
-     */
-    private Future<TierOwner> claimTier(DataDirectory data, RedisLiveLog liveLog) {
-        Future<TierOwner> owner = vertx.executeBlocking(() -> owner(data));
-        Future<String> newest = owner.compose(ours -> vertx.executeBlocking(ours::newest));
-        return newest.compose(seen -> liveLog.registered())
-                .compose(registered -> vertx.executeBlocking(() -> {
-                    if (!registered.isEmpty() && newest.result().isEmpty()) {
-                        throw noTier();
-                    }
-                    owner.result().succeed(newest.result());
-                    return owner.result();
-                }));
+        private volatile Future<LiveLogParts> live = notAsked();
+        private volatile Future<Map<StreamId, StreamRecord>> known = notAsked();
+        private volatile Future<String> reserved = notAsked();
+        private volatile Future<TierOwner> owner = notAsked();
+        private volatile String seen = "";
+        private volatile @Nullable StopMark mark;
+
+        Claiming(DataDirectory data, RedisLiveLog liveLog) {
+            this.data = data;
+            this.liveLog = liveLog;
+        }
+
+        private static <T> Future<T> notAsked() {
+            return Future.failedFuture("an earlier step is missing");
+        }
+
+        @Override
+        public Future<?> claimRedis() {
+            live = LiveLogParts.open(vertx, options.redis(), liveLog);
+            return live.compose(opened -> {
+                steps.undoBy(opened::close);
+                return liveLog.confirmClaim();
+            });
+        }
+
+        @Override
+        public long epochInRedis() {
+            return liveLog.claimBefore();
+        }
+
+        @Override
+        public Future<?> readRedis() {
+            Future<Map<String, String>> registered = liveLog.registered();
+            reserved = liveLog.reserved();
+            Future<Collection<String>> tombstones = liveLog.tombstones();
+            known = Future.all(registered, tombstones)
+                    .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
+            return Future.join(known, reserved);
+        }
+
+        @Override
+        public Future<Long> seeTierOwner() {
+            owner = vertx.executeBlocking(() -> owner(data));
+            return owner.compose(ours -> vertx.executeBlocking(() -> {
+                seen = ours.newest();
+                return ours.newestShardEpoch();
+            }));
+        }
+
+        @Override
+        public Future<Boolean> redisHasStreams() {
+            return liveLog.registered().map(registered -> !registered.isEmpty());
+        }
+
+        @Override
+        public Future<?> claimTier(boolean mustBeUsed) {
+            return vertx.executeBlocking(() -> {
+                if (mustBeUsed && seen.isEmpty()) {
+                    throw noTier();
+                }
+                owner.result().succeed(seen);
+                return seen;
+            });
+        }
+
+        @Override
+        public Future<Boolean> restore() {
+            return TierStart.onWorker(vertx, () -> {
+                ShardRecords records = new ShardRecords(known.result());
+                copy(data, owner.result(), records::present);
+                addRest(data.archive(), records);
+                StopMark newest = owner.result().newestMark();
+                mark = newest;
+                return newest != null && Objects.requireNonNull(restore).hasAllOf(newest);
+            });
+        }
+
+        @Override
+        public Future<?> inheritReservation(boolean ofMark) {
+            return vertx.executeBlocking(() -> {
+                data.reservation().restore(ofMark ? "" : reserved.result());
+                if (ofMark) {
+                    data.reservation().inherit(Objects.requireNonNull(mark).reservation());
+                }
+                return data;
+            });
+        }
     }
 
     /** The records that Redis has. A tombstone takes the place of a description. */

@@ -13,7 +13,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.redis.RedisFacts;
-import dev.tidemark.runtime.Clock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -35,18 +34,6 @@ class RecoveredStateIT {
     private static final StripeId STRIPE =
             new StripeId(new StreamId(new StreamName("flights"), new Generation(1_000)), 0);
 
-    private static final Clock CLOCK = new Clock() {
-        @Override
-        public long wallMs() {
-            return NOW_MS;
-        }
-
-        @Override
-        public long monotonicNs() {
-            return 0;
-        }
-    };
-
     @TempDir
     Path root;
 
@@ -65,8 +52,20 @@ class RecoveredStateIT {
                 new RedisFacts("7.0.15", redisRunId, true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
-            return RecoveredState.of(data.reservation(), acknowledged, archived, false, false, redis, CLOCK);
+            return recover(data, acknowledged, archived, redis);
         }
+    }
+
+    private static RecoveredState recover(
+            DataDirectory data, AcknowledgedFile acknowledged, Position archived, RedisFacts redis) {
+        return RecoveredState.of(new Evidence(
+                Evidence.Reserved.in(data.reservation()),
+                Evidence.Acknowledged.in(acknowledged),
+                archived,
+                Evidence.Redis.of(redis),
+                false,
+                Evidence.Claims.NONE,
+                NOW_MS));
     }
 
     private void write(Reservation reservation) {
@@ -133,8 +132,7 @@ class RecoveredStateIT {
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
             data.reservation().restore(text);
-            assertNoDoubt(
-                    RecoveredState.of(data.reservation(), acknowledged, ACKNOWLEDGED, false, false, redis, CLOCK));
+            assertNoDoubt(recover(data, acknowledged, ACKNOWLEDGED, redis));
         }
     }
 

@@ -1,0 +1,81 @@
+package dev.tidemark.shard.recovery;
+
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.redis.RedisFacts;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that a start knows of the previous owner, as plain data: one part for each source. The sources may be of different ages:
+ * perhaps a disk was restored, or Redis lost its newest part. Nothing is judged here; {@link RecoveredState#of} does that.
+ *
+ * @param archived the newest event that the archives knew at the start
+ * @param hadStreams true if a tier may have brought streams. They prove that there was a previous owner, also without any event.
+ * @param nowMs time of the start, Unix milliseconds
+ */
+public record Evidence(
+        Reserved reserved,
+        Acknowledged acknowledged,
+        Position archived,
+        Redis redis,
+        boolean hadStreams,
+        Claims claims,
+        long nowMs) {
+
+    /**
+     * The reservation of ids.
+     *
+     * @param last null if there is none
+     * @param highestMs the highest H that was ever written; 0 if the writer's version had no file of acknowledgements
+     * @param isRestored true if the reservation came through Redis from another data directory, without the files that were there
+     */
+    public record Reserved(@Nullable Reservation last, long highestMs, boolean isRestored) {
+        /** Blocks. */
+        public static Reserved in(ReservationFile file) {
+            Reservation last = file.read();
+            return new Reserved(last, file.highestMs(), file.isRestored());
+        }
+    }
+
+    /**
+     * The file of the last acknowledgements.
+     *
+     * @param isKnown true if there was a usable file
+     * @param isExact true if it has all acknowledgements, because the machine hasn't stopped since
+     * @param newest the newest entry of all stripes
+     */
+    public record Acknowledged(boolean isKnown, boolean isExact, Position newest) {
+        /** The evidence of a new data directory. */
+        public static final Acknowledged NONE = new Acknowledged(false, false, Position.ZERO);
+
+        public static Acknowledged in(AcknowledgedFile file) {
+            return new Acknowledged(file.isKnown(), file.isExact(), file.newest());
+        }
+    }
+
+    /**
+     * The Redis that answers at the start.
+     *
+     * @param promoted true if it was a replica
+     */
+    public record Redis(String runId, boolean promoted, boolean syncsAlways) {
+        public static Redis of(RedisFacts facts) {
+            return new Redis(facts.runId(), facts.promoted(), facts.syncsAlways());
+        }
+    }
+
+    /**
+     * The claims of earlier owners that a cluster's shard has found at its take-over.
+     *
+     * @param epochInRedis epoch of the last owner that Redis knew; 0 if there was none
+     * @param epochInTier the same for the tier
+     * @param doubted true if other nodes know that Redis may have lost events of this shard
+     * @param tierIsWhole true if the last owner has left all its events in the tier, and a stop mark proves that
+     */
+    public record Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole) {
+        /** The evidence of a single server. */
+        public static final Claims NONE = new Claims(0, 0, false, false);
+    }
+}

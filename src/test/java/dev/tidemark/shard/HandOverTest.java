@@ -1,0 +1,61 @@
+package dev.tidemark.shard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.vertx.core.Future;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The order of a hand-over's steps. The second column names the questions that are answered with yes, and the steps that fail, once each. */
+class HandOverTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            flush   | foldOpenStreams     | true  | foldOpenStreams upload
+            flush   | upload              | false | foldOpenStreams upload
+            release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | leaveNote           | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | hasLossAtEnd        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
+            release | stopKeepersIfQuiet  | true  | stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | hasUrgent           | true  | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | hasUrgent upload hasUrgent | false | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            abandon | -                   | true  | ''
+            abandon | isUndone            | true  | endWindows foldOpenStreams upload leaveMark
+            abandon | isUndone upload     | false | endWindows foldOpenStreams upload
+            """)
+    void stepsComeInOrder(String call, String troubles, boolean succeeds, String expected) {
+        List<String> steps = new ArrayList<>();
+        HandOver handOver = new HandOver(ports(new ArrayList<>(Arrays.asList(troubles.split(" "))), steps));
+        Future<Void> done = switch (call) {
+            case "flush" -> handOver.flush();
+            case "release" -> handOver.release();
+            default -> handOver.abandon();
+        };
+        assertEquals(expected, String.join(" ", steps));
+        assertEquals(succeeds, done.succeeded());
+    }
+
+    private static HandOver.Ports ports(List<String> troubles, List<String> steps) {
+        return (HandOver.Ports) Proxy.newProxyInstance(
+                HandOver.class.getClassLoader(), new Class<?>[] {HandOver.Ports.class}, (proxy, method, arguments) -> {
+                    String name = method.getName();
+                    boolean troubled = troubles.remove(name);
+                    return switch (name) {
+                        case "isUndone", "hasUrgent", "hasLossAtEnd" -> troubled;
+                        case "directory" -> "data";
+                        case "within" -> arguments[1];
+                        case "stopKeepersIfQuiet" -> {
+                            steps.add(name);
+                            yield Future.succeededFuture(!troubled);
+                        }
+                        default -> {
+                            steps.add(name);
+                            yield troubled ? Future.failedFuture(name) : Future.succeededFuture();
+                        }
+                    };
+                });
+    }
+}
