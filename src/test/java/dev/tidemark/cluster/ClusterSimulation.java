@@ -2,6 +2,7 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.fold.Simulation;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import java.util.Random;
  * fails over to a replica that lags, and the tier goes away. Events flow meanwhile, and {@link SimulatedShard} checks the invariants. When all
  * that has ended, each shard is served, the spread is even, and all events reach the tier.
  *
- * <p>The nodes are real, and their servers are models. {@link TakeOverOrdersTest} spells out some rare orders of their steps.
+ * <p>The nodes are real, and so are the take-over, recovery and hand-over of their servers. {@link TakeOverOrdersTest} spells out some rare orders of their steps.
  */
 final class ClusterSimulation implements Simulation {
     private static final int SHARDS = 12;
@@ -147,8 +148,17 @@ final class ClusterSimulation implements Simulation {
 
     /** A node claims a shard and its tier just before a failover, and dies before any other node has heard of that. */
     private void startUnheard(int shard) {
-        SimulatedServer server = redis.claim(shard, "unheard", redis.epoch(shard) + 1);
-        if (server != null && server.seeTierOwner() && server.restore()) {
+        if (redis.away) {
+            return;
+        }
+        SimulatedLoop loop = new SimulatedLoop(clock);
+        SimulatedServer server =
+                redis.newServer(shard, "unheard", redis.epoch(shard) + 1, SimulatedMachine.stepwise(clock, loop));
+        Future<Void> started = new SimulatedTakeOver(server).start(false);
+        while (!started.isComplete() && !server.hasClaimedTier()) {
+            loop.run(1);
+        }
+        if (server.hasClaimedTier()) {
             trace("the tier is claimed by " + server);
         }
     }

@@ -53,6 +53,17 @@ class ClusterSimulationTest {
                 .anyMatch(seed -> failure(seed, mutant).startsWith(invariant)));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "CLAIMS_THE_TIER_WITHOUT_ASKING_REDIS, a late start outbids a later owner",
+        "GOES_ON_AT_THE_CLOCK, ids may be given twice",
+        "RELEASES_WHILE_KEEPERS_RUN, ids may be given twice",
+        "FLUSHES_WITHOUT_A_FOLD, a flush leaves events behind"
+    })
+    void aBugInTheRealStartOrHandOverIsFoundSoon(Mutant mutant, String invariant) {
+        Simulation.assertFoundSoon(mutant.toString(), invariant, seed -> new ClusterSimulation(seed, mutant));
+    }
+
     private static String failure(long seed, Mutant mutant) {
         try {
             new ClusterSimulation(seed, mutant).run(Simulation.STEPS);

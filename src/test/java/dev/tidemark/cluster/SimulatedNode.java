@@ -4,18 +4,18 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.HandOver;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
-/** A process with a real {@link Node}. Its servers of shards are models. */
+/** A process with a real {@link Node}. It hosts a {@link SimulatedServer} for each of its shards. */
 final class SimulatedNode implements ShardHost {
     final String id;
     final String url;
@@ -23,6 +23,9 @@ final class SimulatedNode implements ShardHost {
     final Node node;
     private final SimulatedRedis redis;
     private final Random random;
+    /** The clock of the shards, which is some seconds off on most nodes. */
+    private final Clock clock;
+
     private final Consumer<String> trace;
     private final Starts onStart;
     final Map<Integer, SimulatedServer> servers = new TreeMap<>();
@@ -82,6 +85,7 @@ final class SimulatedNode implements ShardHost {
         this.url = "http://" + id;
         this.redis = redis;
         this.random = random;
+        this.clock = ahead(clock, () -> Math.floorMod(id.hashCode(), 3) * 2_000L);
         this.trace = trace;
         this.onStart = onStart;
         loop = new SimulatedLoop(clock);
@@ -91,15 +95,15 @@ final class SimulatedNode implements ShardHost {
                 this,
                 probe,
                 loop,
-                new CheckedClock(jumping(clock)));
+                new CheckedClock(ahead(clock, () -> jumpMs)));
         node.start();
     }
 
-    private Clock jumping(Clock right) {
+    private static Clock ahead(Clock right, LongSupplier ms) {
         return new Clock() {
             @Override
             public long wallMs() {
-                return right.wallMs() + jumpMs;
+                return right.wallMs() + ms.getAsLong();
             }
 
             @Override
@@ -135,9 +139,16 @@ final class SimulatedNode implements ShardHost {
 
     @Override
     public Future<Void> flush(int shard) {
+        SimulatedServer server = servers.get(shard);
         Promise<Void> flushed = Promise.promise();
-        loop.schedule(random.nextInt(100) < slow ? 3_000 : 1, flushed::complete);
-        return flushed.future();
+        loop.schedule(random.nextInt(100) < slow ? 3_000 : 1, () -> {
+            int newest = server.newest();
+            SimulatedHandOver.of(server)
+                    .flush()
+                    .onSuccess(done -> loop.post(() -> server.shard.checkFlushed(server, newest)))
+                    .onComplete(flushed);
+        });
+        return server.machine.within(3_000, flushed.future());
     }
 
     @Override
@@ -173,18 +184,19 @@ final class SimulatedNode implements ShardHost {
         boolean fails = random.nextInt(100) < failing;
         int ms = random.nextInt(100) < slow ? 5_000 : 100;
         loop.schedule(startMs + random.nextInt(ms), () -> {
-            SimulatedServer server = cut ? null : redis.claim(shard, id, epoch);
-            if (server == null) {
+            SimulatedServer server = redis.newServer(shard, id, epoch, machine(ms / 4, started.future()));
+            Future<Void> takenOver = new SimulatedTakeOver(server).start(doubted);
+            if (!server.open) {
                 trace.accept(id + " is refused: shard " + shard + " under " + epoch);
                 started.fail("refused");
                 return;
             }
             trace.accept(id + " claims " + server);
             servers.put(shard, server);
-            takeSteps(server.startSteps().iterator(), ms / 4, succeeded -> {
-                if (fails || !succeeded) {
+            takenOver.onComplete(result -> {
+                if (fails || result.failed()) {
                     trace.accept(id + " fails to start " + server);
-                    server.open = false;
+                    server.close();
                     servers.remove(shard);
                     started.fail("failed");
                 } else {
@@ -196,30 +208,28 @@ final class SimulatedNode implements ShardHost {
         return started.future();
     }
 
-    /** Takes the steps of a start. Anything may happen between two of them. */
-    private void takeSteps(Iterator<BooleanSupplier> steps, int pauseMsMax, Consumer<Boolean> ended) {
-        loop.schedule(1 + random.nextInt(pauseMsMax), () -> {
-            boolean succeeded = !tierAway && steps.next().getAsBoolean();
-            if (succeeded && steps.hasNext()) {
-                takeSteps(steps, pauseMsMax, ended);
-            } else {
-                ended.accept(succeeded);
-            }
-        });
+    /** A machine that pauses before every other step of a start. */
+    private SimulatedMachine machine(int pauseMsMax, Future<Void> start) {
+        return new SimulatedMachine(
+                clock,
+                loop,
+                () -> start.isComplete() || random.nextBoolean() ? 0 : 1 + random.nextInt(pauseMsMax),
+                () -> !cut && !redis.away,
+                () -> !tierAway);
     }
 
     @Override
     public Future<Void> stop(int shard, boolean inOrder) {
         stops++;
-        Promise<Void> stopped = Promise.promise();
+        SimulatedServer server = servers.get(shard);
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
-        loop.schedule(1 + random.nextInt(inOrder ? 300 : stopMs), () -> {
-            SimulatedServer server = servers.remove(shard);
-            if (server != null) {
-                server.open = false;
-            }
-            stopped.complete();
-        });
-        return stopped.future();
+        HandOver handOver = SimulatedHandOver.of(server);
+        return server.machine
+                .pause(1 + random.nextInt(inOrder ? 300 : stopMs))
+                .compose(passed -> inOrder ? handOver.release() : handOver.abandon())
+                .andThen(left -> {
+                    server.close();
+                    servers.remove(shard);
+                });
     }
 }

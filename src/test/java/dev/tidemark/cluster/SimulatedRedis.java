@@ -30,7 +30,12 @@ final class SimulatedRedis {
         /** Neither the claim nor the fence waits for the replica; appends still do. */
         TAKES_WITHOUT_THE_REPLICA,
         APPENDS_WITHOUT_THE_REPLICA,
-        TRIMS_BY_W
+        TRIMS_BY_W,
+        // Bugs in the real take-over, recovery and hand-over.
+        CLAIMS_THE_TIER_WITHOUT_ASKING_REDIS,
+        GOES_ON_AT_THE_CLOCK,
+        RELEASES_WHILE_KEEPERS_RUN,
+        FLUSHES_WITHOUT_A_FOLD
     }
 
     private static final int TIMEOUT_MS = 1_000;
@@ -157,11 +162,8 @@ final class SimulatedRedis {
         return answer.future();
     }
 
-    /** Claims a shard's prefix, and ends the connections of others. Returns null if a later owner has it. */
-    @Nullable
-    SimulatedServer claim(int shard, String node, long epoch) {
-        SimulatedServer server =
-                new SimulatedServer(prefixes.computeIfAbsent(shard, SimulatedShard::new), node, epoch, mutant);
-        return !away && server.take() ? server : null;
+    /** A server that hasn't started. */
+    SimulatedServer newServer(int shard, String node, long epoch, SimulatedMachine machine) {
+        return new SimulatedServer(prefixes.computeIfAbsent(shard, SimulatedShard::new), node, epoch, mutant, machine);
     }
 }

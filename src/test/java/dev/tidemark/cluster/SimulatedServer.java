@@ -1,32 +1,52 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.cluster.SimulatedShard.Keys;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.TrimRule;
+import dev.tidemark.keeper.FakeAcknowledged;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.SimulatedSegments;
 import dev.tidemark.tier.SimulatedSegments.Upload;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of a shard's server with {@code redis.replicas_missing: refuse}. Each step names the production code that it mirrors, and must
- * change with that code. Only the bound of a trim and the choice of segments come from real classes.
+ * A shard's server with {@code redis.replicas_missing: refuse}. Its take-over, recovery, reservation of ids and hand-over are real: see
+ * {@link SimulatedTakeOver} and {@link SimulatedHandOver}. So are the bound of a trim and the choice of segments. This class models the rest:
+ * the connection to Redis, appends, folds and uploads. Each such step names the production code that it stands for.
  */
 final class SimulatedServer {
+    /** Time after which an append is answered, although the replica hasn't confirmed it. */
+    private static final long APPEND_MS_MAX = 2_000;
+
     final SimulatedShard shard;
+    final SimulatedMachine machine;
+    final Mutant mutant;
+    final long epoch;
     private final String node;
-    private final long epoch;
-    private final Mutant mutant;
     /** True while it has connections to the primary. */
     boolean open;
     /** True once clients are let in. */
     boolean appends;
 
-    private long tierEpochSeen;
+    /** True if Redis has come back with an earlier owner's claim. */
+    boolean undone;
+    /** True while an upload waits for its answer. */
+    boolean uploading;
+    /** True once uploads and trims have ended. */
+    boolean ended;
+
+    private boolean keepersStopped;
+    private boolean closed;
     private boolean tierTaken;
     private boolean taken;
     private boolean fenced;
@@ -35,14 +55,21 @@ final class SimulatedServer {
     /** Acknowledged events in memory and in the local archive. */
     private final BitSet events = new BitSet();
 
-    private int watermark;
-    private SimulatedSegments.Owner tier;
+    private long waitingSinceMs;
+    /** Writes of the reservation that wait for the replica. */
+    private final List<Promise<Void>> reserving = new ArrayList<>();
 
-    SimulatedServer(SimulatedShard shard, String node, long epoch, Mutant mutant) {
+    int watermark;
+    private SimulatedSegments.Owner tier;
+    private RecoveredState recovered;
+    private IdReservation ids;
+
+    SimulatedServer(SimulatedShard shard, String node, long epoch, Mutant mutant, SimulatedMachine machine) {
         this.shard = shard;
         this.node = node;
         this.epoch = epoch;
         this.mutant = mutant;
+        this.machine = machine;
     }
 
     // ---- the prefix
@@ -61,7 +88,8 @@ final class SimulatedServer {
     void reconnect() {
         boolean ours = equals(shard.primary.owner());
         taken |= !ours && shard.primary.owner() != null && mutant != Mutant.RECONNECTS_WITHOUT_THE_EPOCH;
-        if (taken) {
+        if (taken || closed) {
+            undone |= taken && shard.primary.claim() < epoch;
             return;
         }
         if (!ours) {
@@ -70,7 +98,7 @@ final class SimulatedServer {
         connect();
     }
 
-    /** {@code SingleServer.isFenced}. */
+    /** {@code Shard.isFenced}. */
     boolean isFenced() {
         return taken || tierTaken;
     }
@@ -81,7 +109,7 @@ final class SimulatedServer {
     }
 
     private void claim() {
-        shard.primary = new Keys(this, epoch, shard.primary.live());
+        shard.primary = new Keys(this, epoch, shard.primary.live(), shard.primary.reservation());
         if (mutant != Mutant.STARTS_WITHOUT_THE_FENCE) {
             shard.endConnections();
         }
@@ -92,35 +120,67 @@ final class SimulatedServer {
         open = true;
         fenced = false;
         waiting = null;
+        answerReservations(Future.failedFuture("the connection has ended"));
     }
 
-    // ---- the start
-
-    /** The steps of {@code SingleServer.start} behind the claim, each false if the start fails. None counts on the replica to have the claim. */
-    List<BooleanSupplier> startSteps() {
-        return List.of(this::seeTierOwner, this::restore, this::lookAtTier);
+    void close() {
+        closed = true;
+        open = false;
     }
 
-    /** {@code TakeOver.claimTier}, up to the answer of Redis. */
-    boolean seeTierOwner() {
-        tierEpochSeen = shard.tier.newest();
-        return open;
-    }
+    // ---- ids
 
-    /** The rest of {@code TakeOver.fill}. */
-    boolean restore() {
-        tier = shard.tier.succeed(tierEpochSeen, epoch, node);
-        watermark = shard.tier.through();
-        return true;
-    }
-
-    /** {@code TierSync.firstLook}, which goes on from the listing of the restore. */
-    boolean lookAtTier() {
+    /** Lets clients in, unless the first look at the tier finds another owner. */
+    Future<Void> begin(RecoveredState found) {
+        recovered = found;
+        ids = found.ids(
+                (highMs, fromMs) -> reserve(found.running(highMs, fromMs, ReservationFile.REPLICATED)),
+                machine.clock(),
+                new FakeAcknowledged(),
+                false);
+        ids.begin();
         appends = checkTier();
-        if (appends) {
-            shard.checkMarks(this, tier.safeMark(), watermark);
+        if (!appends) {
+            return Future.failedFuture("another server has the tier");
         }
-        return appends;
+        shard.checkMarks(this, tier.safeMark(), watermark);
+        return Future.succeededFuture();
+    }
+
+    Future<Void> leaveNote() {
+        return reserve(recovered.stopped(ids, ids.handOver(List.of()), ReservationFile.REPLICATED));
+    }
+
+    /** {@code RedisLiveLog.reserve}, which waits for the replica. */
+    private Future<Void> reserve(Reservation reservation) {
+        if (!open || !machine.reachesRedis().getAsBoolean()) {
+            return Future.failedFuture("Redis can't be reached");
+        }
+        shard.reserve(reservation);
+        Promise<Void> replicated = Promise.promise();
+        reserving.add(replicated);
+        return replicated.future();
+    }
+
+    private void answerReservations(Future<Void> answer) {
+        while (!reserving.isEmpty()) {
+            reserving.remove(0).handle(answer);
+        }
+    }
+
+    // ---- the tier
+
+    void claimTier(long seen) {
+        tier = shard.tier.succeed(seen, epoch, node);
+        watermark = shard.tier.through();
+    }
+
+    boolean hasClaimedTier() {
+        return tier != null;
+    }
+
+    boolean ownsTier() {
+        return tier != null && tier.isNewest();
     }
 
     /** {@code TierOwner.check}. */
@@ -136,21 +196,47 @@ final class SimulatedServer {
      * an append. Both wait for the replica ({@code RedisLink.write}).
      */
     void write() {
-        if (!open || waiting != null) {
+        if (!open || waiting != null || keepersStopped) {
             return;
         }
+        waitingSinceMs = machine.clock().wallMs();
         if (fenced) {
+            long idMs = Math.max(waitingSinceMs, Math.max(ids.startMs(), ids.usedMs() + 1));
+            ids.ensure(idMs);
+            if (idMs >= ids.highMs()) {
+                return;
+            }
+            ids.used(idMs);
             waiting = new BitSet();
-            waiting.set(shard.append());
+            waiting.set(shard.append(idMs));
         } else {
             waiting = shard.live();
         }
         if (mutant == (fenced ? Mutant.APPENDS_WITHOUT_THE_REPLICA : Mutant.TAKES_WITHOUT_THE_REPLICA)) {
-            replicated();
+            accept();
         }
     }
 
+    /** {@code Keeper.stopIfQuiet}. */
+    boolean stopIfQuiet() {
+        if (!open || machine.clock().wallMs() - waitingSinceMs > APPEND_MS_MAX) {
+            waiting = null;
+        }
+        keepersStopped = waiting == null;
+        return keepersStopped;
+    }
+
+    /** The newest event that this server knows to be acknowledged; negative if there is none. */
+    int newest() {
+        return events.length() - 1;
+    }
+
     void replicated() {
+        accept();
+        answerReservations(Future.succeededFuture());
+    }
+
+    private void accept() {
         if (waiting != null) {
             shard.accepted(this, waiting);
             events.or(waiting);
@@ -161,7 +247,7 @@ final class SimulatedServer {
 
     /** {@code FoldCycle.foldAll}. Needs no Redis, so an old owner goes on with it. */
     void fold() {
-        foldThrough(events.length() - 1);
+        foldThrough(newest());
     }
 
     /** A slice of one event. */
@@ -177,7 +263,7 @@ final class SimulatedServer {
     /** {@code TierUpload.upload}; null if nothing is new, or if another server has the tier. */
     @Nullable
     Upload pack() {
-        return watermark > tier.safeMark() && checkTier() ? tier.pack(events, watermark) : null;
+        return !ended && watermark > tier.safeMark() && checkTier() ? tier.pack(events, watermark) : null;
     }
 
     void uploaded(Upload upload) {
@@ -189,7 +275,7 @@ final class SimulatedServer {
 
     /** {@code FoldCycle.trim}. */
     void trim(TrimRule rule) {
-        if (open) {
+        if (open && !ended) {
             SafeMark safe =
                     mutant == Mutant.TRIMS_BY_W ? SafeMark.NOT_NEEDED : stream -> new Position(tier.safeMark(), 0);
             shard.trim((int) rule.through(new Position(watermark, 0), safe).ms());

@@ -1,5 +1,9 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.archive.data.ReservationFile.Reservation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.tier.SimulatedSegments;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -8,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The data of one shard with one stream, and the invariants on it: a model of its prefix on Redis's primary and replica, and its tier. Events
- * are numbers that rise from 1 over all owners, as {@code IdReservation} promises.
+ * are numbers that rise from 1 over all owners. Each has an id from its owner's reservation.
  */
 final class SimulatedShard {
     final SimulatedSegments tier = new SimulatedSegments();
     /** Servers that have claimed the prefix and may have connections. */
     final List<SimulatedServer> connected = new ArrayList<>();
 
-    Keys primary = new Keys(null, 0, new BitSet());
+    Keys primary = new Keys(null, 0, new BitSet(), null);
     private Keys replica = primary;
 
     private final int number;
@@ -23,11 +27,19 @@ final class SimulatedShard {
     /** Servers in the order of their first accepted writes. */
     private final List<SimulatedServer> writers = new ArrayList<>();
 
-    private int lastId;
+    /** The id of each event, by its number. */
+    private final List<Position> ids = new ArrayList<>(List.of(Position.ZERO));
+
+    private long acknowledgedMsMax = -1;
+    private int failOvers;
     private int safeMarkMax;
 
-    /** The owner's key and the live log. Never changed, so that primary and replica can share them. */
-    record Keys(@Nullable SimulatedServer owner, long claim, BitSet live) {}
+    /** The owner's key, the live log and the reservation of ids. Never changed, so that primary and replica can share them. */
+    record Keys(
+            @Nullable SimulatedServer owner,
+            long claim,
+            BitSet live,
+            @Nullable Reservation reservation) {}
 
     SimulatedShard(int number) {
         this.number = number;
@@ -40,12 +52,25 @@ final class SimulatedShard {
         return (BitSet) primary.live.clone();
     }
 
-    /** Stores a new event on the primary, and gives its id. */
-    int append() {
+    /** Stores a new event on the primary, and gives its number. */
+    int append(long idMs) {
         BitSet live = live();
-        live.set(++lastId);
-        primary = new Keys(primary.owner, primary.claim, live);
-        return lastId;
+        live.set(ids.size());
+        ids.add(new Position(idMs, 0));
+        primary = new Keys(primary.owner, primary.claim, live, primary.reservation);
+        return ids.size() - 1;
+    }
+
+    Position idOf(int event) {
+        return ids.get(event);
+    }
+
+    void reserve(Reservation reservation) {
+        primary = new Keys(primary.owner, primary.claim, primary.live, reservation);
+    }
+
+    Evidence.Redis redis() {
+        return new Evidence.Redis("run " + failOvers, failOvers > 0, false);
     }
 
     void trim(int through) {
@@ -54,7 +79,7 @@ final class SimulatedShard {
         check(lacking.isEmpty(), "events are trimmed that the tier lacks", lacking);
         BitSet live = live();
         live.clear(0, through + 1);
-        primary = new Keys(primary.owner, primary.claim, live);
+        primary = new Keys(primary.owner, primary.claim, live, primary.reservation);
     }
 
     /** The replica catches up, and each open connection gets the answer to its {@code WAIT}. */
@@ -70,6 +95,7 @@ final class SimulatedShard {
     /** The replica becomes the primary. The old primary is gone, and so are its connections. */
     void failOver() {
         primary = replica;
+        failOvers++;
         endConnections();
         checkKept();
     }
@@ -88,6 +114,31 @@ final class SimulatedShard {
         }
         check(writers.indexOf(writer) == writers.size() - 1, "writes of two owners are accepted", writers);
         acknowledged.or(events);
+        if (!events.isEmpty()) {
+            acknowledgedMsMax =
+                    Math.max(acknowledgedMsMax, idOf(events.length() - 1).ms());
+        }
+    }
+
+    /** The ids of a new owner lie above all that were acknowledged. This Redis loses no event, so only a forgotten owner is a reason for doubt. */
+    void checkRecovered(SimulatedServer starter, Evidence.Claims claims, RecoveredState recovered) {
+        check(!starter.open || recovered.startMs() > acknowledgedMsMax, "ids may be given twice", starter);
+        boolean forgotten = claims.doubted() || claims.epochInTier() > claims.epochInRedis();
+        check(forgotten || recovered.doubt().isEmpty(), "a false loss is announced", recovered);
+    }
+
+    /** Makes a claim to the tier. A late start must not take the tier from a later owner. */
+    void checkTierClaim(SimulatedServer starter, Runnable claim) {
+        List<SimulatedServer> later = connected.stream()
+                .filter(server -> server.open && server.epoch > starter.epoch && server.ownsTier())
+                .toList();
+        claim.run();
+        check(later.stream().allMatch(SimulatedServer::ownsTier), "a late start outbids a later owner", starter);
+    }
+
+    /** After a flush, the tier has the events that were acknowledged before it. */
+    void checkFlushed(SimulatedServer server, int newest) {
+        check(tier.through() >= newest, "a flush leaves events behind", server);
     }
 
     /** A late start must not fence a later owner. That one would be replaced, but the shard would be away meanwhile. */

@@ -4,9 +4,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.fold.TrimRule;
 import dev.tidemark.tier.SimulatedSegments.Upload;
-import java.util.HashSet;
 import java.util.Random;
-import java.util.Set;
 
 /**
  * Lets servers append, fold, upload and trim in a random order. An upload may fail, be stored without an answer, or arrive seconds late, when
@@ -17,7 +15,6 @@ final class SimulatedTraffic {
     private final SimulatedRedis redis;
     private final SimulatedLoop network;
     private final TrimRule trims = new TrimRule();
-    private final Set<SimulatedServer> uploading = new HashSet<>();
     /** False while no clients come; servers only reconnect and look at the tier's owner then. */
     boolean flows;
 
@@ -65,14 +62,12 @@ final class SimulatedTraffic {
     }
 
     private void upload(SimulatedNode node, SimulatedServer server) {
-        Upload upload = tierAway || uploading.contains(server) ? null : server.pack();
+        Upload upload = tierAway || server.uploading ? null : server.pack();
         if (upload == null) {
             return;
         }
         boolean answered = random.nextInt(10) > 0;
-        if (answered) {
-            uploading.add(server);
-        }
+        server.uploading = answered;
         network.schedule(1 + random.nextInt(random.nextInt(4) == 0 ? 5_000 : 100), () -> {
             boolean stored = !tierAway;
             if (stored) {
@@ -80,7 +75,8 @@ final class SimulatedTraffic {
                 server.shard.checkKept();
             }
             node.loop.post(() -> {
-                if (answered && uploading.remove(server) && stored) {
+                server.uploading &= !answered;
+                if (answered && stored) {
                     server.uploaded(upload);
                 }
             });

@@ -1,39 +1,69 @@
 package dev.tidemark.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
+import dev.tidemark.event.FakeClock;
+import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.fold.TrimRule;
 import dev.tidemark.tier.SimulatedSegments.Upload;
+import io.vertx.core.Future;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
-/** Rare orders of steps around a take-over, in the model. {@link SimulatedShard} checks the invariants. */
+/** Rare orders of steps around a take-over. {@link SimulatedShard} checks the invariants. */
 class TakeOverOrdersTest {
     private final SimulatedShard shard = new SimulatedShard(0);
     private final TrimRule trims = new TrimRule();
+    private final FakeClock clock = FakeClock.atStart();
 
-    private SimulatedServer claimed(long epoch) {
-        SimulatedServer server = new SimulatedServer(shard, "n" + epoch, epoch, Mutant.NONE);
-        assertTrue(server.take());
-        return server;
+    /** A start that has claimed the prefix, and goes on only when it is told to. */
+    private final class Start {
+        final SimulatedLoop loop = new SimulatedLoop(clock);
+        final SimulatedServer server;
+        final SimulatedTakeOver takeOver;
+        final Future<Void> ended;
+
+        Start(long epoch) {
+            server =
+                    new SimulatedServer(shard, "n" + epoch, epoch, Mutant.NONE, SimulatedMachine.stepwise(clock, loop));
+            takeOver = new SimulatedTakeOver(server);
+            ended = takeOver.start(false);
+            assertTrue(server.open);
+        }
+
+        void runUntil(BooleanSupplier reached) {
+            while (!reached.getAsBoolean()) {
+                assertFalse(ended.isComplete());
+                loop.run(1);
+            }
+        }
+
+        boolean succeeds() {
+            runUntil(ended::isComplete);
+            return ended.succeeded();
+        }
     }
 
     /** A server that has fenced, and then appended two events. */
     private SimulatedServer serving(long epoch) {
-        SimulatedServer server = claimed(epoch);
-        server.startSteps().forEach(step -> assertTrue(step.getAsBoolean()));
-        for (int i = 0; i < 3; i++) {
-            server.write();
+        Start start = new Start(epoch);
+        assertTrue(start.succeeds());
+        int events = shard.live().cardinality() + 2;
+        for (int i = 0; i < 5 && shard.live().cardinality() < events; i++) {
+            start.server.write();
             shard.replicate();
         }
-        return server;
+        assertEquals(events, shard.live().cardinality());
+        return start.server;
     }
 
-    private SimulatedServer restored(long epoch) {
-        SimulatedServer server = claimed(epoch);
-        assertTrue(server.seeTierOwner() && server.restore());
-        return server;
+    private Start restored(long epoch) {
+        Start start = new Start(epoch);
+        start.runUntil(start.server::hasClaimedTier);
+        return start;
     }
 
     private void assertDrains(SimulatedServer server) {
@@ -43,11 +73,10 @@ class TakeOverOrdersTest {
 
     @Test
     void aServerThatWasPausedInItsStartLeavesTheTierToItsSuccessor() {
-        SimulatedServer paused = claimed(1);
-        assertTrue(paused.seeTierOwner());
+        Start paused = new Start(1);
+        paused.runUntil(() -> paused.takeOver.hasAskedRedis);
         SimulatedServer owner = serving(2);
-        paused.restore();
-        assertFalse(paused.lookAtTier());
+        assertFalse(paused.succeeds());
         assertDrains(owner);
     }
 
@@ -56,10 +85,10 @@ class TakeOverOrdersTest {
         SimulatedServer old = serving(1);
         old.fold();
         Upload late = old.pack();
-        SimulatedServer owner = restored(2);
+        Start owner = restored(2);
         late.arrive().run();
-        assertTrue(owner.lookAtTier());
-        assertDrains(owner);
+        assertTrue(owner.succeeds());
+        assertDrains(owner.server);
     }
 
     @Test
@@ -79,7 +108,7 @@ class TakeOverOrdersTest {
     @Test
     void aClaimThatAFailoverUndidIsNotMadeAgain() {
         serving(1);
-        SimulatedServer undone = restored(2);
+        SimulatedServer undone = restored(2).server;
         shard.failOver();
         undone.reconnect();
         assertFalse(undone.open);

@@ -50,7 +50,7 @@ import java.util.stream.Stream;
  *       two of its calls, and in the middle of one, whereof any prefix survives (what recovery leaves of a subset of pages).
  *   <li>The archive's disk and files: {@link SimulatedDisk}. The oldest files may be pruned: {@link SimulatedPruning}.
  *   <li>The tier may be required, and lag: {@link SimulatedTier}.
- *   <li>Process: killed with anything under way, stopped in order, paused.
+ *   <li>Process: killed with anything under way, stopped in order, handed over, paused. Recovery and hand-over are the real ones.
  *   <li>Memory: short for a moment, so that events leave it, folded or not.
  *   <li>Clock: steps back and ahead; {@link ClockJumps far jumps} for a while.
  * </ul>
@@ -557,11 +557,23 @@ class PipelineSimulation implements Simulation {
         note((handsOver ? "handed over" : "stopped") + ", tail "
                 + world.liveStream().snapshot().tail());
         if (handsOver) {
-            world.handOver();
+            handOver();
         } else {
             world.stopAndRestart();
         }
         restarted();
+    }
+
+    /** The bytes of an append may be on their way. They arrive while the hand-over waits, or after it. */
+    private void handOver() {
+        if (random.nextBoolean()) {
+            world.liveLog.holdBytes(Command.APPEND);
+            append();
+        }
+        world.handOver(() -> {
+            world.liveLog.arrive();
+            world.liveLog.deliver();
+        });
     }
 
     private void kill() {

@@ -9,6 +9,9 @@ import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.Windows;
+import dev.tidemark.shard.HandOver;
+import dev.tidemark.shard.PortMutants;
+import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import io.vertx.core.Future;
@@ -18,6 +21,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The whole pipeline under seeded faults; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
 @Tag("F3")
@@ -124,6 +129,28 @@ class PipelineSimulationTest {
         Simulation.assertFound("an older Redis that nobody notices", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
             simulation.world().forgetAcknowledgements();
+            return simulation;
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void aBugInTheRecoveryIsFound(RecoveryMutant mutant) {
+        Simulation.assertFoundSoon(mutant.toString(), "", seed -> {
+            PipelineSimulation simulation = new PipelineSimulation(seed);
+            simulation.world().recoverWith(mutant);
+            return simulation;
+        });
+    }
+
+    @Test
+    void aHandOverThatDoesNotWaitForAppendsIsFound() {
+        Simulation.assertFoundSoon("a hand-over with appends under way", "", seed -> {
+            PipelineSimulation simulation = new PipelineSimulation(seed);
+            simulation
+                    .world()
+                    .handOverWith(ports -> PortMutants.without(
+                            HandOver.Ports.class, ports, "stopKeepersIfQuiet", Future.succeededFuture(true)));
             return simulation;
         });
     }

@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.shard.recovery.Evidence;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -13,6 +14,8 @@ public final class FakeAcknowledged implements LastAcknowledged {
 
     private Map<StripeId, Entry> written = new HashMap<>();
     private Map<StripeId, Entry> forced = new HashMap<>();
+    private Position reached = Position.ZERO;
+    private boolean known = true;
     private boolean exact = true;
     private boolean forgetful;
 
@@ -26,8 +29,33 @@ public final class FakeAcknowledged implements LastAcknowledged {
 
     /** The next process begins. */
     void restart(boolean machineStopped) {
+        known = true;
         exact = !machineStopped;
         written = machineStopped ? new HashMap<>(forced) : written;
+    }
+
+    /** The next process has a new data directory. */
+    void beginAnew() {
+        written.clear();
+        forced.clear();
+        reached = Position.ZERO;
+        known = false;
+        exact = false;
+    }
+
+    Evidence.Acknowledged evidence() {
+        return new Evidence.Acknowledged(
+                known, exact, written.values().stream().map(Entry::entry).reduce(reached, Position::max));
+    }
+
+    /** Takes what the recovery has made of the evidence. */
+    void recovered(boolean isExact) {
+        exact = isExact;
+    }
+
+    /** The newest entry is at least this one from now on. */
+    void reached(Position entry) {
+        reached = Position.max(reached, entry);
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.MemoryArchive;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.FakeClock;
@@ -23,6 +24,10 @@ import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.HandOver;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -34,6 +39,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One keeper with one stream over a fake live log and archive: everything happens within the call that causes it. */
@@ -52,8 +58,7 @@ public final class KeeperWorld implements SealedChunks {
     private Keeper keeper;
     private KeeperStream stream;
     private IdReservation reservation;
-    private long highMs;
-    private long lostBelowMs;
+    private RecoveredState recovered;
     private @Nullable Fold fold;
 
     /** What the fold says of a stripe that is opened. */
@@ -63,9 +68,15 @@ public final class KeeperWorld implements SealedChunks {
     }
 
     private final FakeAcknowledged acknowledged = new FakeAcknowledged();
-    private boolean redisRestarted;
+    private Evidence.Reserved reserved = new Evidence.Reserved(null, 0, false);
+    private Position newestArchived = Position.ZERO;
+    private int redisRuns;
+    /** The run of Redis that this process has found at its start. */
+    private String redisAtStart = "";
+
+    private RecoveryMutant recovery = RecoveryMutant.NONE;
+    private UnaryOperator<HandOver.Ports> handOverPorts = UnaryOperator.identity();
     private boolean alone;
-    private IdReservation.Stop stop = IdReservation.Stop.NONE;
     private boolean clockIsBelieved;
     private @Nullable Promise<Void> heldReservation;
     private int sent;
@@ -79,32 +90,46 @@ public final class KeeperWorld implements SealedChunks {
         this.limits = limits;
         succeeded(
                 liveLog.create(STREAM, chosen.getOrDefault(Setting.STRIPES, 1L).intValue(), "{}"));
-        boot(true, true);
+        boot(true);
     }
 
-    private void boot(boolean streamIsNew, boolean clean) {
+    /** Runs the real recovery on what the last process has left. */
+    private void recover() {
+        newestArchived = archive.forcedIds().stream().reduce(newestArchived, Position::max);
+        redisAtStart = "run " + redisRuns;
+        recovered = recovery.recover(new Evidence(
+                reserved,
+                acknowledged.evidence(),
+                newestArchived,
+                new Evidence.Redis(redisAtStart, false, false),
+                false,
+                Evidence.Claims.NONE,
+                checked.wallMs()));
+        acknowledged.recovered(recovered.lastIsKnown());
+        reservation = recovered.ids(this::reserve, checked, acknowledged, alone);
+        reservation.begin();
+    }
+
+    private Future<Void> reserve(long highMs, long fromMs) {
+        Future<Void> turn = heldReservation == null ? Future.succeededFuture() : heldReservation.future();
+        return turn.andThen(come -> {
+            write(recovered.running(highMs, fromMs, redisAtStart));
+            acknowledged.reached(newestArchived);
+            acknowledged.force();
+        });
+    }
+
+    private void write(Reservation next) {
+        reserved = new Evidence.Reserved(next, Math.max(reserved.highestMs(), next.highMs()), false);
+    }
+
+    void writeStop(IdReservation.Stop at) {
+        write(recovered.stopped(reservation, at, redisAtStart));
+    }
+
+    private void boot(boolean streamIsNew) {
         checked = clockIsBelieved ? clock : new CheckedClock(clock);
-        reservation = new IdReservation(
-                (high, start) -> {
-                    if (heldReservation != null) {
-                        return heldReservation.future().map(released -> {
-                            highMs = high;
-                            stop = new IdReservation.Stop(start, Map.of());
-                            return null;
-                        });
-                    }
-                    highMs = high;
-                    stop = new IdReservation.Stop(start, Map.of());
-                    acknowledged.force();
-                    return Future.succeededFuture();
-                },
-                checked,
-                highMs,
-                clean,
-                stop,
-                lostBelowMs,
-                acknowledged,
-                alone);
+        recover();
         ArchivedState archived = new ArchivedState() {
             @Override
             public Future<Archived> recover(LiveStream live, int stripe) {
@@ -159,27 +184,36 @@ public final class KeeperWorld implements SealedChunks {
      * which no event stands isn't a clean one.
      */
     public void stopAndRestart() {
-        restartAfter(reservation.stop(List.of(stream)));
-    }
-
-    /** As {@link #stopAndRestart}, but events may be left in Redis, as when a shard goes to another node. */
-    public void handOver() {
-        restartAfter(reservation.handOver(List.of(stream)));
-    }
-
-    private void restartAfter(IdReservation.Stop inOrder) {
-        if (stream.hasLossAtEnd()) {
-            liveLog.dropConnections();
-            keeper.loop.stop();
-            boot(false, false);
-            return;
+        if (!stream.hasLossAtEnd()) {
+            writeStop(reservation.stop(List.of(stream)));
         }
-        highMs = Math.max(reservation.startMs(), reservation.usedMs() + 1);
-        stop = inOrder;
         liveLog.dropConnections();
         keeper.loop.stop();
-        redisRestarted = false;
-        boot(false, true);
+        acknowledged.restart(false);
+        boot(false);
+    }
+
+    /**
+     * The real hand-over gives the stream to another node, which has the archive and the reservation, but no acknowledgements.
+     *
+     * @param meanwhile what happens while the hand-over waits
+     */
+    public void handOver(Runnable meanwhile) {
+        succeeded(new HandOver(handOverPorts.apply(new KeeperHandOver(this, meanwhile))).release());
+        keeper.loop.stop();
+        reserved = new Evidence.Reserved(reserved.last(), reserved.highestMs(), true);
+        acknowledged.beginAnew();
+        boot(false);
+    }
+
+    /** Builds a bug into the next starts. */
+    public void recoverWith(RecoveryMutant mutant) {
+        recovery = mutant;
+    }
+
+    /** Builds a bug into the next hand-overs. */
+    public void handOverWith(UnaryOperator<HandOver.Ports> mutant) {
+        handOverPorts = mutant;
     }
 
     /** Asked at the next starts. */
@@ -187,14 +221,15 @@ public final class KeeperWorld implements SealedChunks {
         fold = asked;
     }
 
-    /** From the next start on Redis may have lost what it had acknowledged at times below this one. */
+    /** The reservation tells the next start that Redis may have lost what it had acknowledged at times below this one. */
     void lostBelowMs(long ms) {
-        lostBelowMs = ms;
+        Reservation last = reserved.last();
+        write(Reservation.running(last.highMs(), last.stoppedMs(), last.redisRunId(), ms));
     }
 
-    /** Redis was restarted, and doesn't sync always: a start that doesn't follow on a clean stop knows that. */
+    /** Redis was restarted, and doesn't sync always. */
     public void redisRestarted() {
-        redisRestarted = true;
+        redisRuns++;
     }
 
     /** A server that doubts nothing: for tests that prove that they would find it. */
@@ -262,13 +297,8 @@ public final class KeeperWorld implements SealedChunks {
         if (alone) {
             liveLog.forgetLate();
         }
-        boolean redisDoubted = redisRestarted && !acknowledged.isExact();
         archive.crash(unforcedKept);
-        if (redisDoubted) {
-            lostBelowMs = Math.max(lostBelowMs, highMs);
-        }
-        redisRestarted = false;
-        boot(false, false);
+        boot(false);
     }
 
     /** What time it is for the server. */

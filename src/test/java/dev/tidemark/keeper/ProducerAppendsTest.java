@@ -253,6 +253,8 @@ class ProducerAppendsTest {
         fresh(append(0));
         world.killAndRestart(0);
         world.open();
+        // The reservation of the start ends while the request waits.
+        world.pass(world.reservation().highMs() - world.clock.wallMs() - 5_000);
         world.liveLog.holdBytes(Command.RANGE);
         Future<Appends.Appended> next = append(1);
         world.pass(8_000);

@@ -42,6 +42,11 @@ public final class SimulatedSegments {
         return newest.epoch;
     }
 
+    /** {@link TierOwner#newestShardEpoch}. */
+    public long newestShardEpoch() {
+        return newest.shardEpoch;
+    }
+
     /** {@link TierOwner#succeed}, and {@link TierOwner#listForRestore}. */
     public Owner succeed(long seen, long shardEpoch, String server) {
         Claim claim = new Claim(seen + 1, shardEpoch, server);

@@ -1,0 +1,109 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.shard.HandOver;
+import dev.tidemark.shard.PortMutants;
+import dev.tidemark.tier.SimulatedSegments.Upload;
+import io.vertx.core.Future;
+
+/**
+ * A simulated server behind the ports of the real {@link HandOver}. Its Redis loses no acknowledged event, so none is urgent, and no stream
+ * ends with a loss. Its stream has no window, and its tier no stop marks.
+ */
+record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
+    static HandOver of(SimulatedServer server) {
+        HandOver.Ports ports = new SimulatedHandOver(server);
+        return new HandOver(
+                switch (server.mutant) {
+                    case RELEASES_WHILE_KEEPERS_RUN ->
+                        PortMutants.without(
+                                HandOver.Ports.class, ports, "stopKeepersIfQuiet", Future.succeededFuture(true));
+                    case FLUSHES_WITHOUT_A_FOLD ->
+                        PortMutants.without(HandOver.Ports.class, ports, "foldOpenStreams", Future.succeededFuture());
+                    default -> ports;
+                });
+    }
+
+    @Override
+    public boolean isUndone() {
+        return server.undone;
+    }
+
+    @Override
+    public boolean hasUrgent() {
+        return false;
+    }
+
+    @Override
+    public boolean hasLossAtEnd() {
+        return false;
+    }
+
+    @Override
+    public void endWindows() {}
+
+    @Override
+    public Future<?> foldOpenStreams() {
+        server.fold();
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> upload() {
+        return server.machine.atTier(() -> {
+            if (server.uploading) {
+                return pause(50).compose(passed -> upload());
+            }
+            Upload upload = server.pack();
+            if (upload != null) {
+                upload.arrive().run();
+                server.uploaded(upload);
+            }
+            return server.checkTier() && !server.ended
+                    ? Future.succeededFuture()
+                    : Future.failedFuture("uploads have ended");
+        });
+    }
+
+    @Override
+    public Future<Boolean> stopKeepersIfQuiet() {
+        return Future.succeededFuture(server.stopIfQuiet());
+    }
+
+    @Override
+    public void endFoldsAndUploads() {
+        server.ended = true;
+    }
+
+    @Override
+    public Future<Void> leaveNote() {
+        return server.leaveNote();
+    }
+
+    @Override
+    public Future<?> leaveMark() {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> closeLiveLog() {
+        return server.machine.step(() -> {
+            server.close();
+            return Future.succeededFuture();
+        });
+    }
+
+    @Override
+    public String directory() {
+        return server.toString();
+    }
+
+    @Override
+    public Future<Void> pause(long ms) {
+        return server.machine.pause(ms);
+    }
+
+    @Override
+    public Future<Void> within(long ms, Future<Void> step) {
+        return server.machine.within(ms, step);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.archive.data.ReservationFile.Reservation;
+import dev.tidemark.cluster.SimulatedRedis.Mutant;
+import dev.tidemark.shard.PortMutants;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.recovery.RecoveryMutant;
+import dev.tidemark.shard.state.Succession;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The start of a simulated server: Redis and the tier behind the ports of the real {@link Succession}, and as evidence for the real
+ * {@link RecoveredState}. No step counts on the replica to have the claim.
+ */
+final class SimulatedTakeOver implements Succession.Ports {
+    private final SimulatedServer server;
+    private final SimulatedShard shard;
+    private final SimulatedMachine machine;
+
+    /** True once Redis has answered between the look at the tier and its claim. */
+    boolean hasAskedRedis;
+
+    private long epochInRedis;
+    private long tierEpochSeen;
+    private @Nullable Reservation inRedis;
+    private @Nullable Reservation inherited;
+
+    SimulatedTakeOver(SimulatedServer server) {
+        this.server = server;
+        shard = server.shard;
+        machine = server.machine;
+    }
+
+    /** Claims the prefix at once, and takes the other steps on the machine's loop. */
+    Future<Void> start(boolean doubted) {
+        Succession.Ports ports = server.mutant == Mutant.CLAIMS_THE_TIER_WITHOUT_ASKING_REDIS
+                ? PortMutants.without(Succession.Ports.class, this, "redisHasStreams", Future.succeededFuture(true))
+                : this;
+        return Succession.run(ports, doubted).compose(claims -> machine.atTier(() -> server.begin(recover(claims))));
+    }
+
+    private RecoveredState recover(Evidence.Claims claims) {
+        RecoveryMutant recovery = server.mutant == Mutant.GOES_ON_AT_THE_CLOCK
+                ? RecoveryMutant.GOES_ON_AT_THE_CLOCK
+                : RecoveryMutant.NONE;
+        RecoveredState recovered = recovery.recover(new Evidence(
+                new Evidence.Reserved(inherited, inherited == null ? 0 : inherited.highMs(), inherited != null),
+                Evidence.Acknowledged.NONE,
+                shard.idOf(server.watermark),
+                shard.redis(),
+                server.watermark > 0,
+                claims,
+                machine.clock().wallMs()));
+        shard.checkRecovered(server, claims, recovered);
+        return recovered;
+    }
+
+    @Override
+    public Future<?> claimRedis() {
+        epochInRedis = shard.primary.claim();
+        return machine.reachesRedis().getAsBoolean() && server.take()
+                ? Future.succeededFuture()
+                : Future.failedFuture("refused");
+    }
+
+    @Override
+    public long epochInRedis() {
+        return epochInRedis;
+    }
+
+    @Override
+    public Future<?> readRedis() {
+        inRedis = shard.primary.reservation();
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Long> seeTierOwner() {
+        return machine.atTier(() -> {
+            tierEpochSeen = shard.tier.newest();
+            return Future.succeededFuture(shard.tier.newestShardEpoch());
+        });
+    }
+
+    @Override
+    public Future<Boolean> redisHasStreams() {
+        return machine.step(() -> {
+            hasAskedRedis = true;
+            return server.open ? Future.succeededFuture(true) : Future.failedFuture("the connection has ended");
+        });
+    }
+
+    /** This tier is always mounted, and is listed in the moment of the claim. */
+    @Override
+    public Future<?> claimTier(boolean mustBeUsed) {
+        return machine.atTier(() -> {
+            shard.checkTierClaim(server, () -> server.claimTier(tierEpochSeen));
+            return Future.succeededFuture();
+        });
+    }
+
+    /** This tier has no stop marks; {@code StopMarkSimulation} has them. */
+    @Override
+    public Future<Boolean> restore() {
+        return machine.atTier(() -> Future.succeededFuture(false));
+    }
+
+    @Override
+    public Future<?> inheritReservation(boolean ofMark) {
+        inherited = ofMark ? null : inRedis;
+        return Future.succeededFuture();
+    }
+}
