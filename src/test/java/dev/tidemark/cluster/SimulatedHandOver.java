@@ -5,10 +5,7 @@ import dev.tidemark.shard.PortMutants;
 import dev.tidemark.tier.SimulatedSegments.Upload;
 import io.vertx.core.Future;
 
-/**
- * A simulated server behind the ports of the real {@link HandOver}. Its Redis loses no acknowledged event, so none is urgent, and no stream
- * ends with a loss. Its stream has no window, and its tier no stop marks.
- */
+/** A simulated server behind the ports of the real {@link HandOver}. Its stream has no window, and never ends with a loss. */
 record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
     static HandOver of(SimulatedServer server) {
         HandOver.Ports ports = new SimulatedHandOver(server);
@@ -30,7 +27,7 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
 
     @Override
     public boolean hasUrgent() {
-        return false;
+        return server.hasUrgent();
     }
 
     @Override
@@ -81,6 +78,7 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
 
     @Override
     public Future<?> leaveMark() {
+        server.leaveMark();
         return Future.succeededFuture();
     }
 

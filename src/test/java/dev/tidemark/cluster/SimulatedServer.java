@@ -45,6 +45,9 @@ final class SimulatedServer {
     /** True once uploads and trims have ended. */
     boolean ended;
 
+    /** True once the first fence has shown which events Redis has. */
+    boolean hasOpened;
+
     private boolean keepersStopped;
     private boolean closed;
     private boolean tierTaken;
@@ -59,10 +62,14 @@ final class SimulatedServer {
     /** Writes of the reservation that wait for the replica. */
     private final List<Promise<Void>> reserving = new ArrayList<>();
 
+    /** The newest event that Redis was found to have lost. */
+    private int urgentThrough;
+
     int watermark;
     private SimulatedSegments.Owner tier;
-    private RecoveredState recovered;
+    RecoveredState recovered;
     private IdReservation ids;
+    private String redisAtStart;
 
     SimulatedServer(SimulatedShard shard, String node, long epoch, Mutant mutant, SimulatedMachine machine) {
         this.shard = shard;
@@ -96,6 +103,9 @@ final class SimulatedServer {
             claim();
         }
         connect();
+        BitSet lacking = (BitSet) events.clone();
+        lacking.andNot(shard.primary.live());
+        urgentThrough = Math.max(urgentThrough, lacking.length() - 1);
     }
 
     /** {@code Shard.isFenced}. */
@@ -133,6 +143,7 @@ final class SimulatedServer {
     /** Lets clients in, unless the first look at the tier finds another owner. */
     Future<Void> begin(RecoveredState found) {
         recovered = found;
+        redisAtStart = shard.redis().runId();
         ids = found.ids(
                 (highMs, fromMs) -> reserve(found.running(highMs, fromMs, ReservationFile.REPLICATED)),
                 machine.clock(),
@@ -148,7 +159,18 @@ final class SimulatedServer {
     }
 
     Future<Void> leaveNote() {
-        return reserve(recovered.stopped(ids, ids.handOver(List.of()), ReservationFile.REPLICATED));
+        return reserve(stopped(ReservationFile.REPLICATED));
+    }
+
+    /** {@code TierStop.leaveMark}. */
+    void leaveMark() {
+        if (hasOpened && tier.safeMark() >= newest() && tier.isNewest()) {
+            shard.stopMark = stopped(redisAtStart);
+        }
+    }
+
+    private Reservation stopped(String redis) {
+        return recovered.stopped(ids, ids.handOver(List.of()), redis);
     }
 
     /** {@code RedisLiveLog.reserve}, which waits for the replica. */
@@ -173,6 +195,12 @@ final class SimulatedServer {
     void claimTier(long seen) {
         tier = shard.tier.succeed(seen, epoch, node);
         watermark = shard.tier.through();
+        shard.stopMark = null;
+    }
+
+    /** {@code TierSync.hasUrgent}. */
+    boolean hasUrgent() {
+        return urgentThrough > tier.safeMark();
     }
 
     boolean hasClaimedTier() {
@@ -241,6 +269,7 @@ final class SimulatedServer {
             shard.accepted(this, waiting);
             events.or(waiting);
             fenced = true;
+            hasOpened = true;
             waiting = null;
         }
     }

@@ -19,6 +19,10 @@ final class SimulatedShard {
     /** Servers that have claimed the prefix and may have connections. */
     final List<SimulatedServer> connected = new ArrayList<>();
 
+    /** The reservation in the tier's newest claim; null if that is no stop mark. */
+    @Nullable
+    Reservation stopMark;
+
     Keys primary = new Keys(null, 0, new BitSet(), null);
     private Keys replica = primary;
 
@@ -100,6 +104,14 @@ final class SimulatedShard {
         checkKept();
     }
 
+    /** Primary and replica start from a backup. */
+    void comeBackAs(Keys backup) {
+        primary = backup;
+        replica = backup;
+        failOvers++;
+        endConnections();
+    }
+
     void endConnections() {
         connected.forEach(server -> server.open = false);
         connected.clear();
@@ -120,7 +132,7 @@ final class SimulatedShard {
         }
     }
 
-    /** The ids of a new owner lie above all that were acknowledged. This Redis loses no event, so only a forgotten owner is a reason for doubt. */
+    /** The ids of a new owner lie above all that were acknowledged. Only a forgotten owner is a reason for doubt. */
     void checkRecovered(SimulatedServer starter, Evidence.Claims claims, RecoveredState recovered) {
         check(!starter.open || recovered.startMs() > acknowledgedMsMax, "ids may be given twice", starter);
         boolean forgotten = claims.doubted() || claims.epochInTier() > claims.epochInRedis();
@@ -165,12 +177,22 @@ final class SimulatedShard {
         }
     }
 
-    /** A new owner must find each acknowledged event: in the tier up to its end, and in Redis behind that. */
-    void checkKept() {
+    /** The acknowledged events that a new owner doesn't find: in the tier up to its end, and in Redis behind that. */
+    BitSet lost() {
         BitSet behind = live();
         behind.clear(0, tier.through() + 1);
         BitSet lost = notInTier();
         lost.andNot(behind);
+        return lost;
+    }
+
+    /** These events were announced as lost. */
+    void forget(BitSet events) {
+        acknowledged.andNot(events);
+    }
+
+    void checkKept() {
+        BitSet lost = lost();
         check(lost.isEmpty(), "acknowledged events are lost", lost);
         check(tier.through() >= safeMarkMax, "the tier ends below S", safeMarkMax);
     }

@@ -18,6 +18,7 @@ final class SimulatedTakeOver implements Succession.Ports {
     private final SimulatedServer server;
     private final SimulatedShard shard;
     private final SimulatedMachine machine;
+    private final RecoveryMutant recovery;
 
     /** True once Redis has answered between the look at the tier and its claim. */
     boolean hasAskedRedis;
@@ -26,8 +27,19 @@ final class SimulatedTakeOver implements Succession.Ports {
     private long tierEpochSeen;
     private @Nullable Reservation inRedis;
     private @Nullable Reservation inherited;
+    private @Nullable Reservation inMark;
+    private boolean restored;
 
     SimulatedTakeOver(SimulatedServer server) {
+        this(
+                server,
+                server.mutant == Mutant.GOES_ON_AT_THE_CLOCK
+                        ? RecoveryMutant.GOES_ON_AT_THE_CLOCK
+                        : RecoveryMutant.NONE);
+    }
+
+    SimulatedTakeOver(SimulatedServer server, RecoveryMutant recovery) {
+        this.recovery = recovery;
         this.server = server;
         shard = server.shard;
         machine = server.machine;
@@ -42,15 +54,13 @@ final class SimulatedTakeOver implements Succession.Ports {
     }
 
     private RecoveredState recover(Evidence.Claims claims) {
-        RecoveryMutant recovery = server.mutant == Mutant.GOES_ON_AT_THE_CLOCK
-                ? RecoveryMutant.GOES_ON_AT_THE_CLOCK
-                : RecoveryMutant.NONE;
         RecoveredState recovered = recovery.recover(new Evidence(
-                new Evidence.Reserved(inherited, inherited == null ? 0 : inherited.highMs(), inherited != null),
+                new Evidence.Reserved(inherited, inherited == null ? 0 : inherited.highMs(), restored),
                 Evidence.Acknowledged.NONE,
                 shard.idOf(server.watermark),
                 shard.redis(),
-                server.watermark > 0,
+                // An owner that has reserved ids has also registered the stream.
+                server.watermark > 0 || inherited != null,
                 claims,
                 machine.clock().wallMs()));
         shard.checkRecovered(server, claims, recovered);
@@ -80,6 +90,7 @@ final class SimulatedTakeOver implements Succession.Ports {
     public Future<Long> seeTierOwner() {
         return machine.atTier(() -> {
             tierEpochSeen = shard.tier.newest();
+            inMark = shard.stopMark;
             return Future.succeededFuture(shard.tier.newestShardEpoch());
         });
     }
@@ -101,15 +112,16 @@ final class SimulatedTakeOver implements Succession.Ports {
         });
     }
 
-    /** This tier has no stop marks; {@code StopMarkSimulation} has them. */
+    /** This tier loses no segment, so each stop mark is true. */
     @Override
     public Future<Boolean> restore() {
-        return machine.atTier(() -> Future.succeededFuture(false));
+        return machine.atTier(() -> Future.succeededFuture(inMark != null));
     }
 
     @Override
     public Future<?> inheritReservation(boolean ofMark) {
-        inherited = ofMark ? null : inRedis;
+        inherited = ofMark ? inMark : inRedis;
+        restored = !ofMark && inRedis != null;
         return Future.succeededFuture();
     }
 }

@@ -134,7 +134,13 @@ class PipelineSimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    @EnumSource(
+            names = {
+                "BELIEVES_THAT_REDIS_SYNCS",
+                "OVERLOOKS_A_RESTART_OF_THE_MACHINE",
+                "TAKES_A_KILL_FOR_A_STOP",
+                "GOES_ON_AT_THE_CLOCK"
+            })
     void aBugInTheRecoveryIsFound(RecoveryMutant mutant) {
         Simulation.assertFoundSoon(mutant.toString(), "", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);

@@ -1,11 +1,14 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.Simulation;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.RecoveredState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Single servers follow each other on one tier. A start on an empty disk must announce a loss if the tier lacks acknowledged events, and must
- * not after a stop in order. The claims and marks are real; the rest is a model of {@code TierStart} and {@code TierStop}, in which a stream is
+ * not after a stop in order. The claims, marks and recovery are real; the rest is a model of {@code TierStart} and {@code TierStop}, in which a stream is
  * the number of its last event.
  *
  * <p>Faults: kills, stops that can't fold or copy everything, marks that arrive after a successor's claim, a newest segment that somebody
@@ -113,8 +116,9 @@ final class StopMarkSimulation implements Simulation {
         if (emptyDisk) {
             StopMark mark = knowsMarks ? owner.newestMark() : null;
             boolean whole = mark != null && (mutant == Mutant.BELIEVES_WITHOUT_THE_DIGEST || mark.isOf(ends(copied)));
-            check(!whole || copied == acknowledged, "events are lost without a gap");
-            check(whole || !stoppedInOrder || !knowsMarks, "a false gap");
+            boolean gap = recover(whole, !newest.isEmpty()).lostBelowMs() > acknowledged;
+            check(gap || copied == acknowledged, "events are lost without a gap");
+            check(!gap || !stoppedInOrder || !knowsMarks, "a false gap");
             acknowledged = copied;
             folded = copied;
         }
@@ -127,6 +131,19 @@ final class StopMarkSimulation implements Simulation {
             running = owner;
         }
         stoppedInOrder = false;
+    }
+
+    /** The recovery on an empty disk and a new Redis. Only a mark that is believed brings a reservation. */
+    private RecoveredState recover(boolean whole, boolean hadStreams) {
+        Reservation ofMark = new Reservation(copied + 1L, true, "then", 0, Map.of());
+        return RecoveredState.of(new Evidence(
+                whole ? new Evidence.Reserved(ofMark, ofMark.highMs(), false) : new Evidence.Reserved(null, 0, false),
+                Evidence.Acknowledged.NONE,
+                new Position(copied, 0),
+                new Evidence.Redis("now", false, false),
+                hadStreams,
+                Evidence.Claims.NONE,
+                acknowledged));
     }
 
     private void stop(TierOwner owner) throws IOException {
