@@ -134,7 +134,11 @@ final class SimulatedShard {
 
     /** The ids of a new owner lie above all that were acknowledged. Only a forgotten owner is a reason for doubt. */
     void checkRecovered(SimulatedServer starter, Evidence.Claims claims, RecoveredState recovered) {
-        check(!starter.open || recovered.startMs() > acknowledgedMsMax, "ids may be given twice", starter);
+        if (!starter.open) {
+            // A start that was overtaken finds its successor's events in the tier, and can't store what it concludes.
+            return;
+        }
+        check(recovered.startMs() > acknowledgedMsMax, "ids may be given twice", starter);
         boolean forgotten = claims.doubted() || claims.epochInTier() > claims.epochInRedis();
         check(forgotten || recovered.doubt().isEmpty(), "a false loss is announced", recovered);
     }
