@@ -127,7 +127,7 @@ final class TombstoneSimulation implements Simulation {
         }
     }
 
-    /** {@code TakeOver.fill}. */
+    /** {@code TakeOver.Claiming.restore}. */
     private void takeOver() throws IOException {
         TierOwner owner = new TierOwner(store, "node", ++epoch, UNUSED);
         owner.succeed(owner.newest());
