@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import org.junit.jupiter.api.Nested;
 import dev.tidemark.archive.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,6 +33,9 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
+        if (isNested(context)) {
+            return;
+        }
         root = Files.createTempDirectory("tidemark-it");
         data = Files.createDirectories(root.resolve("some/where/data"));
         process = ServerProcess.start(data, environment);
@@ -39,6 +43,9 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
 
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
+        if (isNested(context)) {
+            return;
+        }
         try (ServerProcess last = process()) {
             if (last.process().isAlive()) {
                 var unused = last.terminate();
@@ -47,6 +54,11 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
         } finally {
             Trees.delete(Objects.requireNonNull(root));
         }
+    }
+
+    /** Nested classes use the server of their outer class. */
+    private static boolean isNested(ExtensionContext context) {
+        return context.getRequiredTestClass().isAnnotationPresent(Nested.class);
     }
 
     public ServerProcess process() {
