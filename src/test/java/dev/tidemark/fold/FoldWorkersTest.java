@@ -105,7 +105,12 @@ class FoldWorkersTest {
         Vertx vertx = Vertx.vertx();
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
-            store.set(new ArchiveStreamStore(archive, new StreamRecords(folder), liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id)));
+            store.set(new ArchiveStreamStore(
+                    archive,
+                    new StreamRecords(folder),
+                    liveLog,
+                    lanes,
+                    (id, stripes) -> new StreamRecords(folder).remove(id)));
             await(lanes.deploy(vertx, id -> {}));
             FixedStream stream = new FixedStream(new StreamId(new StreamName("gone"), new Generation(1)), Map.of());
             await(store.get().create(stream.id(), Map.of(), 1, null));
@@ -161,7 +166,8 @@ class FoldWorkersTest {
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 2);
             await(lanes.deploy(vertx, id -> {}));
-            ArchiveStreamStore store = new ArchiveStreamStore(archive, records, liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id));
+            ArchiveStreamStore store = new ArchiveStreamStore(
+                    archive, records, liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id));
             store.found(record);
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
             await(store.rename(old, past.name(), next.generation(), 2));
