@@ -38,12 +38,13 @@ public final class LocalState implements ShardState {
     /** Fills a new directory from the tier. Then starts Redis and lists the streams on disk, both at the same time. */
     public static Future<ShardState> open(
             Vertx vertx, ShardOptions options, DataDirectory data, StartSteps steps, Clock clock) {
-        StreamRecords records = new StreamRecords(data.archive());
         return Future.succeededFuture()
                 .map(steps.next("fetching the streams from the tier"))
                 .compose(named -> fill(vertx, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
                 .compose(filled -> {
+                    // Not earlier: the records know their folder, which the filling replaces.
+                    StreamRecords records = new StreamRecords(data.archive());
                     Future<StreamRecords.Listing> listed = vertx.executeBlocking(() -> OnDisk.list(records, clock));
                     Future<LiveLogParts> live = LiveLogParts.open(vertx, options.redis(), data, clock)
                             .onSuccess(opened -> steps.undoBy(opened::close));
