@@ -88,7 +88,9 @@ class AdoptionIT {
     @AfterEach
     void close() {
         await(vertx.close());
-        redis.close();
+        if (redis != null) {
+            redis.close();
+        }
     }
 
     private LiveStream adopt(String key, Map<Setting, Long> more) {

@@ -47,6 +47,9 @@ class AdoptedRespIT {
 
     @AfterAll
     static void stop() {
+        if (redis == null) {
+            return; // skipped
+        }
         server.close();
         redis.close();
     }

@@ -41,6 +41,9 @@ class AdoptedStreamsIT {
 
     @AfterEach
     void stop() {
+        if (redis == null) {
+            return; // skipped
+        }
         producer.close();
         redis.close();
     }
