@@ -2,25 +2,27 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
+import dev.tidemark.http.Scrape;
 import dev.tidemark.runtime.Clock;
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Health and metrics of a node: those of its shards, and its own. Any thread. */
 public final class NodeHealth implements Health {
-    private final Vertx vertx;
+    private static final Logger LOG = LoggerFactory.getLogger(NodeHealth.class);
+
     private final Map<Integer, Backend> served;
     private final Node node;
-    private final Supplier<String> ownMetrics;
+    private final Consumer<Scrape> ownMetrics;
     private final Supplier<String> trouble;
     private final Supplier<List<String>> access;
     private final Clock clock;
@@ -31,19 +33,17 @@ public final class NodeHealth implements Health {
 
     /**
      * @param served the shards that are here at each moment
-     * @param ownMetrics gives the figures of the process; blocks
+     * @param ownMetrics adds the figures of the process; blocks
      * @param trouble gives the reason why other nodes can't forward to this one; empty if there is none
      * @param access gives the warnings about tokens, keys and certificates
      */
     public NodeHealth(
-            Vertx vertx,
             Map<Integer, Backend> served,
             Node node,
-            Supplier<String> ownMetrics,
+            Consumer<Scrape> ownMetrics,
             Supplier<String> trouble,
             Supplier<List<String>> access,
             Clock clock) {
-        this.vertx = vertx;
         this.served = served;
         this.node = node;
         this.ownMetrics = ownMetrics;
@@ -119,21 +119,22 @@ public final class NodeHealth implements Health {
     }
 
     @Override
-    public Future<String> metrics() {
-        Map<Integer, Future<String>> asked = new TreeMap<>();
-        served.forEach(
-                (shard, backend) -> asked.put(shard, backend.health().metrics().otherwise("")));
-        return Future.all(List.copyOf(asked.values()))
-                .compose(all -> vertx.executeBlocking(() -> {
-                    ShardMetrics metrics = new ShardMetrics();
-                    asked.forEach((shard, text) -> metrics.add(shard, text.result()));
-                    return metrics.text()
-                            + ownMetrics.get()
-                            + gauge("tidemark_cluster_shards", "Shards that this node serves", asked.size())
-                            + gauge("tidemark_cluster_shards_away", "Shards that no node serves", away().size());
-                }));
+    public void measure(Scrape scrape) {
+        Map<Integer, Backend> here = Map.copyOf(served);
+        here.forEach((shard, backend) -> {
+            try {
+                scrape.labelled(
+                        "shard", shard.toString(), () -> backend.health().measure(scrape));
+            } catch (RuntimeException failure) {
+                LOG.debug("shard {} has no metrics now", shard, failure);
+            }
+        });
+        ownMetrics.accept(scrape);
+        scrape.append(gauge("tidemark_cluster_shards", "Shards that this node serves", here.size()));
+        scrape.append(gauge("tidemark_cluster_shards_away", "Shards that no node serves", away().size()));
     }
 
+    /** Prints a whole number, because scripts wait for these lines. The library would write 3.0. */
     private static String gauge(String name, String help, int value) {
         return "# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n" + name + " " + value + "\n";
     }

@@ -15,27 +15,12 @@ public final class FoldFigures {
     /** Streams whose last cycle failed. */
     final Set<LiveStream> failing = ConcurrentHashMap.newKeySet();
 
-    final LongAdder folded = new LongAdder();
-    final LongAdder trimmed = new LongAdder();
-    final LongAdder failures = new LongAdder();
+    public final LongAdder folded = new LongAdder();
+    public final LongAdder trimmed = new LongAdder();
+    public final LongAdder failures = new LongAdder();
 
     /** Streams whose last cycle failed. Costs nothing if there are none, however many streams there are. */
     public List<LiveStream> failing() {
         return List.copyOf(failing);
-    }
-
-    /** Events archived and forced. */
-    public long foldedEvents() {
-        return folded.sum();
-    }
-
-    /** Entries trimmed from live logs. */
-    public long trimmedEvents() {
-        return trimmed.sum();
-    }
-
-    /** Cycles that failed. */
-    public long failures() {
-        return failures.sum();
     }
 }

@@ -1,15 +1,12 @@
 package dev.tidemark.http;
 
-import io.vertx.core.Future;
 import java.util.List;
 import java.util.Locale;
 
-/** The checks and metrics behind health answers. Called on event loops: implementations never wait. */
+/** The checks and metrics behind health answers. Checks are asked for on event loops, so they never wait. */
 public interface Health {
-    /** All metrics in the text format of Prometheus. */
-    default Future<String> metrics() {
-        return Future.succeededFuture("");
-    }
+    /** Adds all metrics. Walks over all streams, so this is for workers. */
+    default void measure(Scrape scrape) {}
 
     /**
      * The checks ({@code redis}, {@code fold}, {@code disk}, {@code keepers}, and {@code adopted} if there are adopted streams), always in

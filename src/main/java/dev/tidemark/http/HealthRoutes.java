@@ -5,6 +5,7 @@ import dev.tidemark.http.Health.Check;
 import dev.tidemark.http.Health.Status;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.json.JsonObject;
@@ -37,10 +38,12 @@ final class HealthRoutes {
     private static final byte[] OPENAPI = resource("/openapi.yaml");
     private static final byte[] ASYNCAPI = resource("/asyncapi.yaml");
 
+    private final Vertx vertx;
     private final Health health;
     private final WebFiles files;
 
-    HealthRoutes(Health health, WebFiles files) {
+    HealthRoutes(Vertx vertx, Health health, WebFiles files) {
+        this.vertx = vertx;
         this.health = health;
         this.files = files;
     }
@@ -74,7 +77,15 @@ final class HealthRoutes {
 
     void metrics(Exchange exchange) {
         exchange.caller().must(Right.METRICS);
-        exchange.on(health.metrics(), metrics -> exchange.answer(200, PROMETHEUS, Buffer.buffer(metrics)));
+        exchange.on(
+                vertx.executeBlocking(this::scrape, false),
+                metrics -> exchange.answer(200, PROMETHEUS, Buffer.buffer(metrics)));
+    }
+
+    private String scrape() {
+        Scrape scrape = new Scrape();
+        health.measure(scrape);
+        return scrape.text();
     }
 
     /** Answers 200. That says only that the process answers. */

@@ -48,7 +48,7 @@ final class Routes {
         read = new ReadRoutes(reads, follow, limits);
         router = Router.router(vertx);
         StreamRoutes streams = new StreamRoutes(backend.ingest(), reads, backend.folds());
-        HealthRoutes server = new HealthRoutes(backend.health(), files);
+        HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);

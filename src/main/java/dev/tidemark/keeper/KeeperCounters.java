@@ -20,7 +20,7 @@ public final class KeeperCounters {
     public final LongAdder timesRefused = new LongAdder();
     public final LongAdder quarantined = new LongAdder();
     public final StuckStripes stuck = new StuckStripes();
-    final LongAdder payloadsMoved = new LongAdder();
+    public final LongAdder payloadsMoved = new LongAdder();
     private final Map<RefusedFor, LongAdder> refused = new EnumMap<>(RefusedFor.class);
     /** The last refusals that an operator should know, by kind. */
     private final Map<String, LastRefusal> lastRefusals = new ConcurrentHashMap<>();

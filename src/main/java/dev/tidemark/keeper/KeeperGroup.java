@@ -38,7 +38,7 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
     private final CallerContext callers;
     private final Clock clock;
     private final MemoryBudget memory;
-    private final KeeperCounters counters = new KeeperCounters();
+    public final KeeperCounters counters = new KeeperCounters();
     private final List<KeeperVerticle> keepers = new ArrayList<>();
 
     /** @param count number of keepers, each with an event loop and a connection of its own */
@@ -225,41 +225,6 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
     }
 
     // ---- figures, for any thread ----
-
-    @Override
-    public long payloadsMoved() {
-        return counters.payloadsMoved.sum();
-    }
-
-    /** Number of events appended since the start. */
-    public long appendedEvents() {
-        return counters.appendedEvents.sum();
-    }
-
-    /** Payload bytes of these events. */
-    public long appendedBytes() {
-        return counters.appendedBytes.sum();
-    }
-
-    /** Number of late events stored since the start. */
-    public long lateRescued() {
-        return counters.lateRescued.sum();
-    }
-
-    /** Number of events refused because of a claimed time, their own or that of another event in the request. */
-    public long timesRefused() {
-        return counters.timesRefused.sum();
-    }
-
-    /** Number of foreign entries moved from live logs to quarantine since the start. */
-    public long quarantined() {
-        return counters.quarantined.sum();
-    }
-
-    /** Number of appends refused for this reason since the start. */
-    public long refused(RefusedFor reason) {
-        return counters.refused(reason);
-    }
 
     /** See {@link KeeperCounters#refusing}. */
     public String refusing() {

@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.HeartbeatThread;
 import dev.tidemark.cluster.LocalShards;
@@ -16,13 +17,12 @@ import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.EdgeSettings;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
-import dev.tidemark.shard.DataLock;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A node of a cluster: the shards that it owns, a port for clients, and one for other nodes. */
-final class ClusterNode implements Service {
+final class ClusterNode extends Service {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
     private static final long LOOK_MS = 20;
     private static final long IDENTITY_LOOK_MS = 3_000;
@@ -47,31 +47,22 @@ final class ClusterNode implements Service {
     /** Longest wait of a start for the shards. Requests for those that still have no server wait by themselves. */
     private static final long SHARDS_NS = 10_000_000_000L;
 
-    private final Vertx vertx;
     private final Vertx forHeartbeats;
-    private final Configuration configuration;
-    private final Clock clock;
 
     private final LocalShards shards;
-    private final StartSteps steps;
     /** Brings the steps of a stop back from the heartbeat's thread. */
     private final CallerContext callers;
 
     private final String name;
-
-    private volatile int port;
 
     /** The reason why other nodes can't trust this one; empty if they can. */
     private volatile String untrusted = "";
 
     /** @param forHeartbeats an instance with one event loop; closed with the node */
     ClusterNode(Vertx vertx, Vertx forHeartbeats, Configuration configuration, Clock clock) {
+        super(vertx, configuration, clock);
         this.forHeartbeats = forHeartbeats;
-        this.vertx = vertx;
-        this.configuration = configuration;
-        this.clock = clock;
         shards = new NodeShards(vertx, configuration, clock).newHost();
-        steps = new StartSteps(vertx);
         callers = CallerContext.of(vertx);
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
         steps.undoBy(shards::close);
@@ -88,44 +79,20 @@ final class ClusterNode implements Service {
     }
 
     @Override
-    public int port() {
-        return port;
-    }
-
-    @Override
-    public String url() {
-        return configuration.url(configuration.get(ConfigurationKey.HTTP_HOST), port);
-    }
-
-    @Override
-    public Future<Void> start() {
-        return steps.start(() -> DataLock.take(
-                        vertx,
-                        configuration.get(ConfigurationKey.DATA),
-                        configuration.start().standby(),
-                        steps)
+    Future<Void> startIn(DataDirectory data) {
+        return Future.succeededFuture(data.id())
                 .map(steps.next("warming up"))
-                .compose(locked -> warmUp(locked.id()))
+                .compose(this::warmUp)
                 .compose(steps::unlessStopping)
                 .compose(warm -> HeartbeatThread.start(forHeartbeats, vertx))
                 .map(steps.next("joining the cluster in Redis and in the tier"))
                 .compose(this::newNode)
-                .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports))));
+                .compose(node -> vertx.executeBlocking(() -> newPorts(node)).compose(ports -> join(node, ports)));
     }
 
     private Future<Void> warmUp(String name) {
         return vertx.executeBlocking(Executors.callable(shards::lookAtDisk))
                 .compose(looked -> ShardWarmUp.run(vertx, configuration, name, clock));
-    }
-
-    @Override
-    public String step() {
-        return steps.step();
-    }
-
-    @Override
-    public Future<Void> stop() {
-        return steps.stop();
     }
 
     private Future<Node> newNode(HeartbeatThread heartbeat) {
@@ -207,20 +174,19 @@ final class ClusterNode implements Service {
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
-        Edges edges = new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
+        Edges edges = new Edges(vertx, configuration, clock);
         shards.lookAtDisk();
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
         Health health = new NodeHealth(
-                vertx,
                 shards.served(),
                 node,
-                new ProcessMetrics(edges.view())::scrape,
+                new ProcessMetrics(edges.view())::measure,
                 () -> untrusted,
                 edges::warnings,
                 clock);
         NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
         return new Ports(
-                edges, new Backend(streams, streams, streams, health), Edges.httpOptions(configuration), trust);
+                edges, new Backend(streams, streams, streams, health), new EdgeSettings(configuration).http(), trust);
     }
 
     /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */

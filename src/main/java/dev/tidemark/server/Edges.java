@@ -1,9 +1,7 @@
 package dev.tidemark.server;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.ChangedText;
-import dev.tidemark.access.JwtOptions;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
@@ -22,30 +20,21 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.EdgeSettings;
+import dev.tidemark.server.config.FreePorts;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
-import java.net.BindException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.URI;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
-import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,24 +44,8 @@ import org.slf4j.LoggerFactory;
  * The HTTP edges of a server, one for each processor, all on one port. The same goes for the edges for Redis clients, if there is a port for these,
  * and for those for other nodes. Edges are deployed last and end first. Any thread.
  */
-public final class Edges {
+final class Edges {
     private static final Logger LOG = LoggerFactory.getLogger(Edges.class);
-    /** Divisor of the heap: all request bodies together may take one such part. */
-    private static final int BODIES_HEAP_PART = 8;
-
-    /**
-     * Divisor of the memory outside the heap, of which the JVM allows as much as heap: bytes that wait at connections may take one such
-     * part. The rest is for output under way, and for gaps between buffers.
-     */
-    private static final int WAITING_PART = 2;
-
-    /** Divisor of the heap: events that answers under way keep may take one such part. */
-    private static final int EVENTS_HEAP_PART = 8;
-
-    /** Number of open files that are kept for other things than connections, besides a fifth of the limit. */
-    private static final int FILES_KEPT = 512;
-    /** Number of connections that are always allowed, however low the limit for open files is. */
-    private static final int CONNECTIONS_MIN = 100;
 
     /** Pause between two calls of {@link #lookAtFiles}. */
     private static final long FILES_LOOK_MS = 1_000;
@@ -80,20 +53,13 @@ public final class Edges {
     private static final String OLD_CERTIFICATE = "the old certificate stays in force";
 
     private static final String LOOPBACK = "127.0.0.1";
-    private static final int FREE_PORT_TRIES = 100;
-    /** Time for which a node that stops keeps idle connections, so that their next answers can say that they are the last. */
-    private static final long NODE_PART_MS = 1_000;
 
-    /** Divisor of the connections that a node's machine bears: there are those of clients, those from other nodes, and those to them. */
-    private static final int NODE_PART = 3;
     /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
     private static final int RESP_PART = 4;
 
-    /** Heap that an idle connection takes, with room for a request's head. */
-    private static final int CONNECTION_HEAP_BYTES = 16 << 10;
-
     private final Vertx vertx;
     private final Configuration configuration;
+    private final EdgeSettings settings;
     private final AccessControl access;
     private final Clock clock;
     private final List<ChangedText> certificates;
@@ -106,18 +72,24 @@ public final class Edges {
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
+    /** Checks the keys of TLS, and reads tokens and keys. Blocks. */
+    Edges(Vertx vertx, Configuration configuration, Clock clock) {
+        this(vertx, configuration, access(vertx, configuration, clock), clock);
+    }
+
     Edges(Vertx vertx, Configuration configuration, AccessControl access, Clock clock) {
         this.vertx = vertx;
         this.configuration = configuration;
         this.access = access;
         this.clock = clock;
 
+        settings = new EdgeSettings(configuration);
         limits = new ClientLimits(
                 configuration.get(ConfigurationKey.LIMITS_SUBSCRIPTIONS),
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
                 clock);
-        waiting = connectionMemory(clock);
-        events = eventMemory(configuration, clock);
+        waiting = settings.connectionMemory(clock);
+        events = settings.eventMemory(clock);
         this.certificates = Stream.of(
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,
                         ConfigurationKey.HTTP_TLS_KEY,
@@ -126,22 +98,11 @@ public final class Edges {
                 .toList();
     }
 
-    /** Reads tokens and keys, and checks those of TLS. Blocks. */
-    static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
-        checkTls(vertx, configuration);
-        URI keys = configuration.jwtKeys();
-        int leewaySeconds = (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000);
-        JwtOptions jwt = keys == null
-                ? null
-                : new JwtOptions(
-                        keys,
-                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_ISSUER),
-                        configuration.textOrNull(ConfigurationKey.AUTH_JWT_AUDIENCE),
-                        leewaySeconds,
-                        configuration.get(ConfigurationKey.AUTH_JWT_CLAIM),
-                        Objects.requireNonNullElse(
-                                configuration.textOrNull(ConfigurationKey.AUTH_JWT_SCOPE_PREFIX), ""));
-        return new AccessControl(configuration.fileOrNull(ConfigurationKey.AUTH_TOKENS_FILE), jwt, vertx, clock);
+    private static AccessControl access(Vertx vertx, Configuration configuration, Clock clock) {
+        EdgeSettings settings = new EdgeSettings(configuration);
+        checkTls(vertx, settings);
+        return new AccessControl(
+                configuration.fileOrNull(ConfigurationKey.AUTH_TOKENS_FILE), settings.jwt(), vertx, clock);
     }
 
     /** See {@link AccessControl#warnings}. */
@@ -160,7 +121,7 @@ public final class Edges {
     }
 
     /** The edges so far; more may come. */
-    public List<HttpEdge> view() {
+    List<HttpEdge> view() {
         return Collections.unmodifiableList(edges);
     }
 
@@ -168,13 +129,13 @@ public final class Edges {
         HttpOptions options;
         RespOptions respOptions;
         try {
-            options = httpOptions(configuration);
-            respOptions = respOptions(options);
+            options = settings.http();
+            respOptions = settings.resp(options);
         } catch (IOException e) {
             return Future.failedFuture(e);
         }
 
-        int connectionsMax = connectionsMax(configuration);
+        int connectionsMax = settings.connectionsMax();
         int respMax = respOptions == null ? 0 : Math.max(1, connectionsMax / RESP_PART);
 
         Connections connections = new Connections(Math.max(1, connectionsMax - respMax), waiting, events);
@@ -190,8 +151,9 @@ public final class Edges {
     /** Opens a free port on loopback, without TLS. */
     Future<Void> deployOnLoopback(Backend backend) {
         try {
-            HttpOptions options = httpOptions(configuration).forNodes(LOOPBACK, freePort(LOOPBACK), false);
-            return deployHttp(1, backend, null, options, new Connections(CONNECTIONS_MIN, waiting, events));
+            HttpOptions options = settings.http().forNodes(LOOPBACK, FreePorts.find(LOOPBACK), false);
+            return deployHttp(
+                    1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting, events));
         } catch (IOException e) {
             return Future.failedFuture(e);
         }
@@ -199,14 +161,14 @@ public final class Edges {
 
     /** Opens one of a node's two ports, on each of its event loops. */
     Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
-        Connections connections = new Connections(connectionsMax(configuration), waiting, events);
+        Connections connections = new Connections(settings.connectionsMax(), waiting, events);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
     }
 
     private Future<Void> deployHttp(
             int count, Backend backend, Front.@Nullable Options front, HttpOptions options, Connections connections) {
         // Each port has its own. Two nodes whose memory is full of bodies for the other one would wait for each other.
-        BodyMemory bodies = new BodyMemory(bodiesBytesMax(configuration), clock);
+        BodyMemory bodies = new BodyMemory(settings.bodiesBytesMax(), clock);
         List<Future<String>> deployments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             HttpEdge edge = new HttpEdge(vertx, backend, front, options, bodies, connections, access, limits, clock);
@@ -237,123 +199,11 @@ public final class Edges {
                 .toList();
     }
 
-    /**
-     * A free port that all edges can share. For port 0, Vert.x would give each edge a port of its own. The system takes ports for outgoing
-     * connections from a higher range, so none of them gets this one before the edges do.
-     */
-    private static int freePort(String host) throws IOException {
-        for (int left = FREE_PORT_TRIES; ; left--) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.bind(
-                        new InetSocketAddress(host, ThreadLocalRandom.current().nextInt(10_000, 20_000)));
-                return socket.getLocalPort();
-            } catch (BindException taken) {
-                if (left == 0) {
-                    throw taken;
-                }
-            }
-        }
-    }
-
-    private static long bodiesBytesMax(Configuration configuration) {
-        // One body of the greatest size always has room, packed and unpacked.
-        return Math.max(
-                Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART / (configuration.isNode() ? 2 : 1),
-                2L * configuration.limits().bodyBytesMax());
-    }
-
-    private static int connectionsMax(Configuration configuration) {
-        int configured = configuration.get(ConfigurationKey.LIMITS_CONNECTIONS);
-        return configured == 0 ? connectionsAuto() / (configuration.isNode() ? NODE_PART : 1) : configured;
-    }
-
-    private static ConnectionMemory connectionMemory(Clock clock) {
-        long bytes = Runtime.getRuntime().maxMemory() / WAITING_PART;
-        LongSupplier taken = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .findFirst()
-                .<LongSupplier>map(pool -> pool::getMemoryUsed)
-                .orElse(() -> Long.MAX_VALUE);
-        return new ConnectionMemory(bytes, taken, clock);
-    }
-
-    private static ConnectionMemory eventMemory(Configuration configuration, Clock clock) {
-        // One answer of the greatest size always has room.
-        long bytes = Math.max(
-                Runtime.getRuntime().maxMemory() / EVENTS_HEAP_PART,
-                2L * configuration.limits().pageBytesMax());
-        return new ConnectionMemory(bytes, () -> Long.MAX_VALUE, clock);
-    }
-
-    /**
-     * Greatest number of connections for this machine. The limit for open files must leave enough for the archive, Redis and the JVM, and
-     * the heap must bear them.
-     */
-    private static int connectionsAuto() {
-        long files = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                ? unix.getMaxFileDescriptorCount()
-                : Long.MAX_VALUE;
-        long byFiles = files / 10 * 8 - FILES_KEPT;
-        long byHeap = Runtime.getRuntime().maxMemory() / CONNECTION_HEAP_BYTES;
-        return (int) Math.max(CONNECTIONS_MIN, Math.min(byFiles, Math.min(byHeap, Integer.MAX_VALUE)));
-    }
-
-    /** The settings of HTTP, with a free port if none is named. */
-    static HttpOptions httpOptions(Configuration configuration) throws IOException {
-        String host = configuration.get(ConfigurationKey.HTTP_HOST);
-        int port = configuration.get(ConfigurationKey.HTTP_PORT);
-        long pingMs = configuration.get(ConfigurationKey.HTTP_WEBSOCKET_PING);
-        HttpOptions.Timeouts timeouts = HttpOptions.Timeouts.DEFAULT;
-
-        return new HttpOptions(
-                host,
-                port == 0 ? freePort(host) : port,
-                configuration.get(ConfigurationKey.HTTP_HOSTS),
-                configuration.get(ConfigurationKey.HTTP_ALLOWED_ORIGINS),
-                configuration.limits(),
-                Math.toIntExact(configuration.get(ConfigurationKey.HTTP_HEADER_BYTES)),
-                Math.toIntExact(configuration.get(ConfigurationKey.SUBSCRIBER_BUFFER)),
-                configuration.get(ConfigurationKey.HTTP_WEBSOCKET_COMPRESSION),
-                tls(configuration),
-                new HttpOptions.Timeouts(
-                        configuration.get(ConfigurationKey.HTTP_IDLE_TIMEOUT),
-                        configuration.get(ConfigurationKey.HTTP_BODY_TIMEOUT),
-                        timeouts.lingerMs(),
-                        timeouts.heartbeatMs(),
-                        pingMs,
-                        pingMs,
-                        timeouts.closeMs(),
-                        configuration.isNode() ? NODE_PART_MS : timeouts.partMs()));
-    }
-
-    /** Options of the port for Redis clients; null if there is none. */
-    private @Nullable RespOptions respOptions(HttpOptions http) throws IOException {
-        OptionalInt port = configuration.get(ConfigurationKey.RESP_PORT);
-        return port.isEmpty()
-                ? null
-                : new RespOptions(
-                        http.host(),
-                        port.getAsInt() == 0 ? freePort(http.host()) : port.getAsInt(),
-                        configuration.get(ConfigurationKey.RESP_ENTRIES_MAX),
-                        configuration.get(ConfigurationKey.RESP_ON_GAP).equals("continue"),
-                        http.tls(),
-                        http.timeouts().pingMs(),
-                        http.timeouts().closeMs());
-    }
-
-    private static void checkTls(Vertx vertx, Configuration configuration) {
-        Certificates tls = tls(configuration);
+    private static void checkTls(Vertx vertx, EdgeSettings settings) {
+        Certificates tls = settings.tls();
         if (tls != null) {
             tls.check(vertx);
         }
-    }
-
-    private static @Nullable Certificates tls(Configuration configuration) {
-        Path certificate = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CERTIFICATE);
-        Path key = configuration.fileOrNull(ConfigurationKey.HTTP_TLS_KEY);
-        return certificate == null || key == null
-                ? null
-                : new Certificates(certificate, key, configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CLIENT_CA));
     }
 
     /**
@@ -404,7 +254,7 @@ public final class Edges {
     }
 
     private Future<?> renewCertificates() {
-        checkTls(vertx, configuration);
+        checkTls(vertx, settings);
         return Future.all(Stream.concat(
                         edges.stream().map(HttpEdge::renewCertificates),
                         respEdges.stream().map(RespEdge::renewCertificates))

@@ -33,6 +33,6 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock) impleme
     @Override
     public Health health(HostedShard started) {
         return new HealthChecks(
-                vertx, started.shard().figures(), configuration, () -> "", List::of, clock, started::isStopping);
+                started.shard().figures(), configuration, scrape -> {}, List::of, clock, started::isStopping);
     }
 }

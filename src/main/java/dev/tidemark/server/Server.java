@@ -110,7 +110,7 @@ public final class Server {
                 return;
             } catch (TimeoutException underWay) {
                 long seconds = TimeUnit.NANOSECONDS.toSeconds(Clock.system().monotonicNs() - beganNs);
-                LOG.info("not ready after {} s: {}", seconds, service.step());
+                LOG.info("not ready after {} s: {}", seconds, service.steps.step());
             }
         }
     }
@@ -174,11 +174,6 @@ public final class Server {
     /** URL of the server. */
     public String url() {
         return service.url();
-    }
-
-    /** The port that the server listens on. */
-    public int port() {
-        return service.port();
     }
 
     /** Stops the server in order. Returns when everything has ended, or the time for that is over. May be called more than once. */

@@ -1,17 +1,17 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.FreePorts;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
-import dev.tidemark.shard.DataLock;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.LocalState;
@@ -22,50 +22,28 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A server of its own: one shard on the data directory, and the ports for clients. A stop closes the ports first, then folds the rest. */
-final class SingleServer implements Service {
-    private final Vertx vertx;
-    private final Configuration configuration;
-    private final Clock clock;
-    private final StartSteps steps;
+final class SingleServer extends Service {
 
-    private volatile int port;
     private volatile @Nullable Shard running;
 
     SingleServer(Vertx vertx, Configuration configuration, Clock clock) {
-        this.vertx = vertx;
-        this.configuration = configuration;
-        this.clock = clock;
-        steps = new StartSteps(vertx);
+        super(vertx, configuration, clock);
     }
 
     @Override
-    public int port() {
-        return port;
-    }
-
-    @Override
-    public String url() {
-        return configuration.url(configuration.get(ConfigurationKey.HTTP_HOST), port);
-    }
-
-    @Override
-    public Future<Void> start() {
+    Future<Void> startIn(DataDirectory data) {
         ShardOptions options = new ShardSettings(configuration).ofServer();
-        return steps.start(() -> DataLock.take(
-                        vertx, options.data(), configuration.start().standby(), steps)
-                .compose(data -> vertx.executeBlocking(this::newEdges)
-                        .compose(edges -> LocalState.open(vertx, options, data, steps, clock)
-                                .compose(state -> Shard.start(vertx, options, state, new MemoryPool(), steps, clock)
-                                        .compose(shard -> serve(
-                                                shard,
-                                                edges,
-                                                state.found().listing().streams()))))));
+        return vertx.executeBlocking(this::newEdges)
+                .compose(edges -> LocalState.open(vertx, options, data, steps, clock)
+                        .compose(state -> Shard.start(vertx, options, state, new MemoryPool(), steps, clock)
+                                .compose(shard -> serve(
+                                        shard, edges, state.found().listing().streams()))));
     }
 
     /** Blocks. */
     private Edges newEdges() {
         FreePorts.check(configuration);
-        return new Edges(vertx, configuration, Edges.access(vertx, configuration, clock), clock);
+        return new Edges(vertx, configuration, clock);
     }
 
     private Future<Void> serve(Shard shard, Edges edges, List<StreamRecord> streams) {
@@ -73,10 +51,9 @@ final class SingleServer implements Service {
         steps.undoBy(() -> edges.undeploy().onComplete(ended -> shard.endReads()));
         running = shard;
         Health health = new HealthChecks(
-                vertx,
                 shard.figures(),
                 configuration,
-                new ProcessMetrics(edges.view())::scrape,
+                new ProcessMetrics(edges.view())::measure,
                 edges::warnings,
                 clock,
                 steps::areStopping);
@@ -96,15 +73,5 @@ final class SingleServer implements Service {
     /** The shard, once it has started. */
     Shard shard() {
         return Objects.requireNonNull(running, "the server isn't ready");
-    }
-
-    @Override
-    public String step() {
-        return steps.step();
-    }
-
-    @Override
-    public Future<Void> stop() {
-        return steps.stop();
     }
 }

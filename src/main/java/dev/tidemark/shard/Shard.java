@@ -342,7 +342,7 @@ public final class Shard {
     private Future<MemoryPressure.Usage> redisMemory() {
         return liveLog.memory()
                 .map(redis -> new MemoryPressure.Usage(
-                        redis.usedMemory(), redis.maxmemory(), keepers.refused(RefusedFor.REDIS_MEMORY)));
+                        redis.usedMemory(), redis.maxmemory(), keepers.counters.refused(RefusedFor.REDIS_MEMORY)));
     }
 
     private final class AskFold implements ArchivedState {

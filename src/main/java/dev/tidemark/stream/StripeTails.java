@@ -29,9 +29,6 @@ public interface StripeTails {
      */
     void found(LiveStream stream, List<Slice> newest);
 
-    /** Number of payloads that keepers have copied for tails since the start. Any thread. */
-    long payloadsMoved();
-
     /**
      * A stripe's part of a tail.
      *

@@ -2,6 +2,7 @@ package dev.tidemark.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
@@ -14,6 +15,8 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
@@ -230,6 +233,24 @@ class PackageRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("dev.tidemark.server..");
+
+    /** Each file counts as one part, with the classes inside it. */
+    @ArchTest
+    static final ArchRule FILES_OF_THE_SERVER_FORM_NO_CIRCLE = slices().assignedFrom(new SliceAssignment() {
+                @Override
+                public SliceIdentifier getIdentifierOf(JavaClass type) {
+                    return type.getName().startsWith("dev.tidemark.server.")
+                            ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+                            : SliceIdentifier.ignore();
+                }
+
+                @Override
+                public String getDescription() {
+                    return "the files of the server";
+                }
+            })
+            .should()
+            .beFreeOfCycles();
 
     /** Users' tests bring JUnit. A server has none. */
     @ArchTest

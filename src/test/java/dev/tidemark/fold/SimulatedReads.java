@@ -71,11 +71,6 @@ final class SimulatedReads {
         public void found(LiveStream stream, List<Slice> newest) {
             // Here every tail is there at once, so none is known to come from below memory.
         }
-
-        @Override
-        public long payloadsMoved() {
-            return 0;
-        }
     }
 
     private record Found(Function<StreamName, LiveStream> streams) implements Streams {

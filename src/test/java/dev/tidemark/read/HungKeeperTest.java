@@ -267,10 +267,10 @@ class HungKeeperTest {
             done(append(i % 4, "\"e" + i + "\""));
             sent.add("\"e" + i + "\"");
         }
-        long before = keepers.payloadsMoved();
+        long before = keepers.counters.payloadsMoved.sum();
         TailAnswer whole = onLoop(() -> reads.tail(stream.name(), 10, View.LIVE, Long.MAX_VALUE));
         assertTrue(whole.complete());
-        assertEquals(10, keepers.payloadsMoved() - before);
+        assertEquals(10, keepers.counters.payloadsMoved.sum() - before);
         assertEquals(10, names(whole.events()).size());
 
         hang(stream, 2);

@@ -22,6 +22,8 @@ import java.util.OptionalInt;
  * @param <T> type of the value: durations are milliseconds, sizes bytes
  */
 public record ConfigurationKey<T>(String name, ValueForm<T> form, String defaultText) {
+    static final String ENVIRONMENT_PREFIX = "TIDEMARK_";
+
     private static final List<ConfigurationKey<?>> TABLE = new ArrayList<>();
     private static final Map<Setting, ConfigurationKey<Long>> STREAM_DEFAULTS = new EnumMap<>(Setting.class);
 
@@ -345,7 +347,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
 
     /** Name as an environment variable: {@code TIDEMARK_REDIS_FSYNC}. */
     public String environmentName() {
-        return ConfigurationLoader.ENVIRONMENT_PREFIX + name.replace('.', '_').toUpperCase(Locale.ROOT);
+        return ENVIRONMENT_PREFIX + name.replace('.', '_').toUpperCase(Locale.ROOT);
     }
 
     /**

@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * looked up later.
  */
 public final class ConfigurationLoader {
-    /** Prefix of our environment variables. */
-    static final String ENVIRONMENT_PREFIX = "TIDEMARK_";
 
     /**
      * Variables with our prefix that aren't configuration. Container platforms set some of them for a service named tidemark, and the
@@ -70,7 +68,7 @@ public final class ConfigurationLoader {
         Map<String, String> names = new LinkedHashMap<>();
         keys.values().forEach(key -> names.put(key.environmentName(), key.name()));
         new TreeMap<>(environment).forEach((variable, text) -> {
-            if (!variable.startsWith(ENVIRONMENT_PREFIX)) {
+            if (!variable.startsWith(ConfigurationKey.ENVIRONMENT_PREFIX)) {
                 return;
             }
             String name = names.get(variable);

@@ -31,8 +31,6 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
 
     private static final int PATIENCE_WINDOWS = 10;
 
-    static final AdoptionTotals NONE = new AdoptionTotals(0, 0, Long.MAX_VALUE, 0, List.of(), 0);
-
     static AdoptionTotals of(ShardFigures shard, long nowMs) {
         int streams = 0;
         long behind = 0;

@@ -2,6 +2,7 @@ package dev.tidemark.server.health;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.http.Health;
+import dev.tidemark.http.Scrape;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -13,25 +14,22 @@ import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.tier.sync.TierSync;
-import io.vertx.core.Future;
-import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
     /** Greatest lead of ids over the clock that is normal, after bursts and starts. */
     private static final long AHEAD_MS_MAX = 15_000;
 
-    private final Vertx vertx;
     private final ShardFigures shard;
     private final List<String> metricsOf;
-    private final Supplier<String> processMetrics;
+    private final Consumer<Scrape> processMetrics;
     private final Supplier<List<String>> accessWarnings;
     private final Clock clock;
     private final boolean clockIsATests;
@@ -40,22 +38,17 @@ public final class HealthChecks implements Health {
     /** The last result of each check by name, which tells since when the check has its status. */
     private final Map<String, Check> last = new ConcurrentHashMap<>();
 
-    /** Made for the first request, so that a start doesn't wait for it. */
-    private @Nullable ServerMetrics metrics;
-
     /**
-     * @param processMetrics gives the figures of the process; none on a node
+     * @param processMetrics adds the figures of the process; none on a node
      * @param accessWarnings about tokens, keys and certificates
      */
     public HealthChecks(
-            Vertx vertx,
             ShardFigures shard,
             Configuration configuration,
-            Supplier<String> processMetrics,
+            Consumer<Scrape> processMetrics,
             Supplier<List<String>> accessWarnings,
             Clock clock,
             BooleanSupplier stopping) {
-        this.vertx = vertx;
         this.shard = shard;
         this.metricsOf = configuration.get(ConfigurationKey.METRICS_STREAMS);
         this.accessWarnings = accessWarnings;
@@ -67,15 +60,9 @@ public final class HealthChecks implements Health {
     }
 
     @Override
-    public Future<String> metrics() {
-        return vertx.executeBlocking(() -> serverMetrics().scrape() + processMetrics.get(), false);
-    }
-
-    private synchronized ServerMetrics serverMetrics() {
-        if (metrics == null) {
-            metrics = new ServerMetrics(shard, metricsOf);
-        }
-        return metrics;
+    public void measure(Scrape scrape) {
+        new ServerMetrics(shard, scrape).measure(metricsOf);
+        processMetrics.accept(scrape);
     }
 
     @Override
@@ -123,7 +110,7 @@ public final class HealthChecks implements Health {
         List<String> warnings = new ArrayList<>(shard.live().facts().warnings());
         warnings.add(replicas.trouble());
         warnings.add(shard.pressure().isOn() ? shard.pressure().trouble() : "");
-        long quarantined = shard.keepers().quarantined();
+        long quarantined = shard.keepers().counters.quarantined.sum();
         warnings.add(
                 quarantined == 0
                         ? ""

@@ -1,10 +1,11 @@
 package dev.tidemark.server.health;
 
 import dev.tidemark.http.HttpEdge;
+import dev.tidemark.http.Scrape;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.runtime.DurationHistogram;
-import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmHeapPressureMetrics;
@@ -15,17 +16,20 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
-import io.prometheus.metrics.model.snapshots.Labels;
-import java.util.LinkedHashMap;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** The part of {@code /metrics} that is about the JVM and its connections. A node has it once, however many shards it serves. Any thread. */
-public final class ProcessMetrics extends Meters {
+public final class ProcessMetrics {
+    /** Has the metrics that never change or that Micrometer measures. */
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
     private final List<HttpEdge> edges;
 
     public ProcessMetrics(List<HttpEdge> edges) {
@@ -34,56 +38,6 @@ public final class ProcessMetrics extends Meters {
         registry.config()
                 .meterFilter(MeterFilter.denyNameStartsWith("process.cpu.time"))
                 .meterFilter(MeterFilter.denyNameStartsWith("system.cpu.count"));
-        appends();
-        followers();
-        process();
-    }
-
-    /** The metrics in the text format of Prometheus. Blocks. */
-    public String scrape() {
-        return registry.scrape();
-    }
-
-    private void appends() {
-        Map<Labels, Supplier<List<DurationHistogram>>> acks = new LinkedHashMap<>();
-        acks.put(Labels.of("ack", "live"), () -> ofEdges(edge -> edge.figures.liveAcks));
-        acks.put(Labels.of("ack", "archived"), () -> ofEdges(edge -> edge.figures.archivedAcks));
-        series.histogram("tidemark_append_seconds", "Time from a whole append request to its acknowledgement", acks);
-    }
-
-    private void followers() {
-        gauge(
-                "tidemark.subscribers.waiting.bytes",
-                "Bytes written for WebSocket subscribers that they haven't taken yet",
-                edges,
-                all -> sum(all, FollowFigures::waitingBytes));
-        counter(
-                "tidemark.subscribers.events",
-                "Events given to subscribers",
-                edges,
-                all -> sum(all, FollowFigures::events));
-        counter(
-                "tidemark.subscribers.encoded.events",
-                "Events put into frames for subscribers; those of one event loop share them",
-                edges,
-                all -> sum(all, FollowFigures::encodedEvents));
-        for (Closed reason : Closed.values()) {
-            counter(
-                    "tidemark.subscribers.closed",
-                    "Subscriptions that ended",
-                    Tags.of("reason", reason.label()),
-                    edges,
-                    all -> sum(all, figures -> figures.closedFor(reason)));
-        }
-        series.histogram(
-                "tidemark_delivery_lag_seconds",
-                "Time from an event's arrival until a subscriber at the tail is given the event",
-                Map.of(Labels.EMPTY, () -> ofEdges(edge -> edge.followFigures().lag)));
-    }
-
-    private void process() {
-        series.answers("tidemark_http_requests", "Answers to HTTP requests", edges);
-        series.info("tidemark_build", "Version of the server", Labels.of("version", version()));
         List<MeterBinder> binders = List.of(
                 new JvmMemoryMetrics(),
                 new JvmGcMetrics(),
@@ -94,16 +48,59 @@ public final class ProcessMetrics extends Meters {
                 new UptimeMetrics(),
                 new LogbackMetrics());
         binders.forEach(binder -> binder.bindTo(registry));
+        Gauge.builder("tidemark.build.info", () -> 1)
+                .description("Version of the server")
+                .tag("version", version())
+                .register(registry);
+    }
+
+    /** Blocks. */
+    public void measure(Scrape out) {
+        String appends = "Time from a whole append request to its acknowledgement";
+        out.histogram("tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.liveAcks), "ack", "live");
+        out.histogram(
+                "tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.archivedAcks), "ack", "archived");
+        answers(out);
+        followers(out);
+        out.append(registry.scrape());
+    }
+
+    private void answers(Scrape out) {
+        Map<List<String>, Long> sums = new HashMap<>();
+        for (HttpEdge edge : edges) {
+            edge.figures.answers((route, status, answers) ->
+                    sums.merge(List.of("route", route, "status", Integer.toString(status)), answers, Long::sum));
+        }
+        sums.forEach((labels, answers) -> out.counter(
+                "tidemark_http_requests", "Answers to HTTP requests", answers, labels.toArray(String[]::new)));
+    }
+
+    private void followers(Scrape out) {
+        out.gauge(
+                "tidemark_subscribers_waiting_bytes",
+                "Bytes written for WebSocket subscribers that they haven't taken yet",
+                sum(FollowFigures::waitingBytes));
+        out.counter("tidemark_subscribers_events", "Events given to subscribers", sum(FollowFigures::events));
+        out.counter(
+                "tidemark_subscribers_encoded_events",
+                "Events put into frames for subscribers; those of one event loop share them",
+                sum(FollowFigures::encodedEvents));
+        for (Closed reason : Closed.values()) {
+            long closed = sum(figures -> figures.closedFor(reason));
+            out.counter("tidemark_subscribers_closed", "Subscriptions that ended", closed, "reason", reason.label());
+        }
+        out.histogram(
+                "tidemark_delivery_lag_seconds",
+                "Time from an event's arrival until a subscriber at the tail is given the event",
+                ofEdges(edge -> edge.followFigures().lag));
+    }
+
+    private long sum(ToLongFunction<FollowFigures> figure) {
+        return edges.stream().map(HttpEdge::followFigures).mapToLong(figure).sum();
     }
 
     private List<DurationHistogram> ofEdges(Function<HttpEdge, DurationHistogram> histogram) {
         return edges.stream().map(histogram).toList();
-    }
-
-    private static double sum(List<HttpEdge> edges, ToLongFunction<FollowFigures> figure) {
-        return edges.stream()
-                .mapToLong(edge -> figure.applyAsLong(edge.followFigures()))
-                .sum();
     }
 
     /** The version in the jar's manifest. */

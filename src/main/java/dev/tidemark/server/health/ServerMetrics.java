@@ -2,264 +2,185 @@ package dev.tidemark.server.health;
 
 import dev.tidemark.adopt.Adopter;
 import dev.tidemark.adopt.sources.AdoptedSources;
-import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.fold.FoldFigures;
+import dev.tidemark.http.Scrape;
+import dev.tidemark.keeper.KeeperCounters;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.RefusedFor;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.read.ReadFigures;
+import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamReads;
-import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.runtime.DurationHistogram;
-import dev.tidemark.shard.DiskWatch;
 import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.tier.TierFigures;
 import dev.tidemark.tier.sync.TierSync;
-import io.micrometer.core.instrument.Tags;
-import io.prometheus.metrics.model.snapshots.Labels;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Supplier;
 
 /**
- * {@code /metrics}: figures that the parts of the server keep anyway, read on request. Every counter is there from the start, with 0, so
- * that alerts have something to compare with. Any thread.
+ * A shard's part of one answer of {@code /metrics}: figures that its parts keep anyway. Every counter is there from the start, with 0, so
+ * that alerts have something to compare with.
  */
-final class ServerMetrics extends Meters {
-
+final class ServerMetrics {
     private final ShardFigures shard;
+    private final Scrape out;
 
-    private final List<String> streamsChosen;
-    /** Result of the last walk over all streams. */
-    private volatile StreamTotals streams = StreamTotals.NONE;
-
-    private volatile AdoptionTotals adopted = AdoptionTotals.NONE;
+    ServerMetrics(ShardFigures shard, Scrape out) {
+        this.shard = shard;
+        this.out = out;
+    }
 
     /** @param streamsChosen beginnings of the names of streams that have series of their own */
-    ServerMetrics(ShardFigures shard, List<String> streamsChosen) {
-        this.shard = shard;
-
-        this.streamsChosen = streamsChosen;
-
-        appends(shard.keepers());
-        redis(shard.live().liveLog());
-        folds();
+    void measure(List<String> streamsChosen) {
+        StreamTotals streams = StreamTotals.of(shard, streamsChosen);
+        keepers(shard.keepers().counters);
+        redis(shard.pressure().usage());
+        folds(shard.fold().figures);
         reads(shard.reads());
-        followers(shard.reads());
-        streams();
-        adopted(shard.sources());
+        streams(streams);
+        for (StreamTotals.Chosen chosen : streams.chosen()) {
+            out.labelled("stream", chosen.stream().name().value(), () -> stream(chosen.stream(), chosen.seam()));
+        }
+        adopted(shard.sources(), AdoptionTotals.of(shard, 0));
         TierSync tier = shard.tier();
         if (tier != null) {
             tier(tier.figures());
         }
     }
 
-    /** All metrics in the text format of Prometheus. Walks over all streams, so this is for workers. */
-    String scrape() {
-        streams = StreamTotals.of(shard, streamsChosen);
-        adopted = AdoptionTotals.of(shard, 0);
-        return registry.scrape();
-    }
-
-    // ---- what is measured
-
-    private void appends(KeeperGroup keepers) {
-        counter("tidemark.appended.events", "Events appended", keepers, KeeperGroup::appendedEvents);
-        counter("tidemark.appended.bytes", "Payload bytes appended", keepers, KeeperGroup::appendedBytes);
+    private void keepers(KeeperCounters counted) {
+        out.counter("tidemark_appended_events", "Events appended", counted.appendedEvents.sum());
+        out.counter("tidemark_appended_bytes", "Payload bytes appended", counted.appendedBytes.sum());
         for (RefusedFor reason : RefusedFor.values()) {
-            counter(
-                    "tidemark.append.refused",
+            out.counter(
+                    "tidemark_append_refused",
                     "Appends refused for now, that may be taken later",
-                    Tags.of("reason", reason.label()),
-                    keepers,
-                    group -> group.refused(reason));
+                    counted.refused(reason),
+                    "reason",
+                    reason.label());
         }
-        counter(
-                "tidemark.memory.refused",
+        out.counter(
+                "tidemark_memory_refused",
                 "Appends that Redis refused because it is over its memory limit",
-                keepers,
-                group -> group.refused(RefusedFor.REDIS_MEMORY));
-        counter("tidemark.late.rescued", "Late events that were stored and marked", keepers, KeeperGroup::lateRescued);
-        counter(
-                "tidemark.times.refused",
+                counted.refused(RefusedFor.REDIS_MEMORY));
+        out.counter("tidemark_late_rescued", "Late events that were stored and marked", counted.lateRescued.sum());
+        out.counter(
+                "tidemark_times_refused",
                 "Events refused for the times that they, or others of their requests, claimed",
-                keepers,
-                KeeperGroup::timesRefused);
-        gauge(
-                "tidemark.memory.bytes",
-                "Heap bytes of events in memory and of appends under way",
-                keepers,
-                KeeperGroup::memoryBytes);
-    }
-
-    private void redis(RedisLiveLog liveLog) {
-        gauge(
-                "tidemark.redis.up",
-                "1 if all keepers are connected to Redis, else 0",
-                shard.keepers(),
-                keepers -> keepers.trouble().isEmpty() ? 1 : 0);
-        histogram("tidemark_redis_command_seconds", "Time from a command to Redis's answer", liveLog.commandTimes);
-        gauge(
-                "tidemark.redis.memory.bytes",
-                "Memory that Redis uses",
-                shard.pressure(),
-                redis -> redis.usage().usedBytes());
-        gauge(
-                "tidemark.redis.memory.max.bytes",
-                "Redis's maxmemory; 0 if there is no limit",
-                shard.pressure(),
-                redis -> redis.usage().maxBytes());
-        counter(
-                "tidemark.quarantined",
+                counted.timesRefused.sum());
+        out.counter(
+                "tidemark_quarantined",
                 "Entries of others that were moved from live logs to quarantine",
-                shard.keepers(),
-                KeeperGroup::quarantined);
+                counted.quarantined.sum());
+        out.counter(
+                "tidemark_tail_payloads_moved",
+                "Payloads that keepers handed over for tails of streams with several stripes",
+                counted.payloadsMoved.sum());
+        out.gauge(
+                "tidemark_memory_bytes",
+                "Heap bytes of events in memory and of appends under way",
+                shard.keepers().memoryBytes());
     }
 
-    private void folds() {
-        histogram("tidemark_fold_seconds", "Time of a fold that archived events", shard.fold().figures.times);
-        counter("tidemark.fold.failures", "Folds that failed", shard.fold().figures, figures -> figures.failures());
-        counter(
-                "tidemark.folded.events",
-                "Events archived, with fsync",
-                shard.fold().figures,
-                all -> all.foldedEvents());
-        counter(
-                "tidemark.trimmed.events",
-                "Entries trimmed from live logs",
-                shard.fold().figures,
-                all -> all.trimmedEvents());
+    private void redis(MemoryPressure.Usage usage) {
+        boolean up = shard.keepers().trouble().isEmpty();
+        out.gauge("tidemark_redis_up", "1 if all keepers are connected to Redis, else 0", up ? 1 : 0);
+        DurationHistogram times = shard.live().liveLog().commandTimes;
+        out.histogram("tidemark_redis_command_seconds", "Time from a command to Redis's answer", List.of(times));
+        out.gauge("tidemark_redis_memory_bytes", "Memory that Redis uses", usage.usedBytes());
+        out.gauge("tidemark_redis_memory_max_bytes", "Redis's maxmemory; 0 if there is no limit", usage.maxBytes());
+    }
+
+    private void folds(FoldFigures folds) {
+        out.histogram("tidemark_fold_seconds", "Time of a fold that archived events", List.of(folds.times));
+        out.counter("tidemark_fold_failures", "Folds that failed", folds.failures.sum());
+        out.counter("tidemark_folded_events", "Events archived, with fsync", folds.folded.sum());
+        out.counter("tidemark_trimmed_events", "Entries trimmed from live logs", folds.trimmed.sum());
     }
 
     private void reads(StreamReads reads) {
-        Map<Labels, Supplier<List<DurationHistogram>>> first = new LinkedHashMap<>();
         for (ReadFigures.Place place : ReadFigures.Place.values()) {
-            Tags source = Tags.of("source", place.label());
-            counter(
-                    "tidemark.read.events",
-                    "Events given to readers, by the place that had them",
-                    source,
-                    reads.figures,
-                    figures -> figures.events(place));
-            first.put(Labels.of("source", place.label()), () -> List.of(reads.figures.firstEvents(place)));
+            out.labelled(
+                    "source",
+                    place.label(),
+                    () -> reads(reads.figures.events(place), reads.figures.firstEvents(place)));
         }
-        series.histogram("tidemark_first_byte_seconds", "Time from a read's request to its first events", first);
-        counter(
-                "tidemark.tail.payloads.moved",
-                "Payloads that keepers handed over for tails of streams with several stripes",
-                shard.keepers(),
-                KeeperGroup::payloadsMoved);
-    }
-
-    private void followers(StreamReads reads) {
-        gauge("tidemark.subscribers", "Subscriptions under way", reads, StreamReads::subscriptions);
-        gauge(
-                "tidemark.subscribers.behind",
+        out.gauge("tidemark_subscribers", "Subscriptions under way", reads.subscriptions());
+        out.gauge(
+                "tidemark_subscribers_behind",
                 "Subscriptions that are given history, or fell behind",
-                reads,
-                StreamReads::subscriptionsBehind);
+                reads.subscriptionsBehind());
     }
 
-    private void streams() {
-        gauge("tidemark.streams", "Streams", this, all -> all.streams.streams());
-        gauge(
-                "tidemark.over.retained.events",
+    private void reads(long events, DurationHistogram first) {
+        out.counter("tidemark_read_events", "Events given to readers, by the place that had them", events);
+        out.histogram("tidemark_first_byte_seconds", "Time from a read's request to its first events", List.of(first));
+    }
+
+    private void streams(StreamTotals all) {
+        out.gauge("tidemark_streams", "Streams", all.streams());
+        out.gauge(
+                "tidemark_over_retained_events",
                 "Events that retention wants gone but that aren't folded",
-                this,
-                all -> all.streams.overRetained());
-        gauge(
-                "tidemark.fold.lag.seconds",
+                all.overRetained());
+        out.gauge(
+                "tidemark_fold_lag_seconds",
                 "Age of the oldest event that isn't folded, of all streams",
-                this,
-                all -> all.streams.foldLagMs() / 1e3);
-        gauge("tidemark.archive.bytes", "Bytes of all archives", this, all -> all.streams.archiveBytes());
-        gauge(
-                "tidemark.disk.free.bytes",
+                all.foldLagMs() / 1e3);
+        out.gauge("tidemark_archive_bytes", "Bytes of all archives", all.archiveBytes());
+        out.gauge(
+                "tidemark_disk_free_bytes",
                 "Free bytes on the disk of the archives",
-                shard.disk(),
-                DiskWatch::archiveFreeBytes);
+                shard.disk().archiveFreeBytes());
         // A gauge, because it tells what is wrong now, and falls when that is mended or announced. In a counter, one
         // loss would grow with each look.
-        gauge(
-                "tidemark.audit.mismatches",
+        out.gauge(
+                "tidemark_audit_mismatches",
                 "Ordinals that audits find neither archived, live, void nor announced as lost, or more than once",
-                shard.audits(),
-                Audits::mismatches);
-        if (!streamsChosen.isEmpty()) {
-            chosenStreams();
-        }
+                shard.audits().mismatches());
     }
 
-    private void chosenStreams() {
-        Supplier<StreamTotals> last = () -> streams;
-        series.streamCounter(
-                "tidemark_stream_appended_events",
-                "Events appended to the stream",
-                last,
-                chosen -> chosen.stream().appendedEvents());
-        series.streamCounter(
-                "tidemark_stream_appended_bytes",
-                "Payload bytes appended to the stream",
-                last,
-                chosen -> chosen.stream().appendedBytes());
-        series.streamGauge(
+    private void stream(KeeperStream stream, Seam seam) {
+        out.counter("tidemark_stream_appended_events", "Events appended to the stream", stream.appendedEvents());
+        out.counter("tidemark_stream_appended_bytes", "Payload bytes appended to the stream", stream.appendedBytes());
+        out.gauge(
                 "tidemark_stream_fold_lag_seconds",
                 "Age of the stream's oldest event that isn't folded",
-                last,
-                chosen -> chosen.seam().foldLagMs() / 1e3);
-        series.streamGauge(
-                "tidemark_stream_live_events",
-                "Events in the stream's live log",
-                last,
-                chosen -> chosen.seam().liveEvents());
-        series.streamGauge(
-                "tidemark_stream_archived_events",
-                "Events in the stream's archive",
-                last,
-                chosen -> chosen.seam().archivedEvents());
+                seam.foldLagMs() / 1e3);
+        out.gauge("tidemark_stream_live_events", "Events in the stream's live log", seam.liveEvents());
+        out.gauge("tidemark_stream_archived_events", "Events in the stream's archive", seam.archivedEvents());
     }
 
-    private void adopted(AdoptedSources sources) {
-        gauge(
-                "tidemark.adopted.behind.events",
+    private void adopted(AdoptedSources sources, AdoptionTotals all) {
+        out.gauge(
+                "tidemark_adopted_behind_events",
                 "Entries of adopted streams that Redis has and that weren't read yet",
-                this,
-                all -> all.adopted.behind());
-        gauge(
-                "tidemark.adopted.margin.seconds",
+                all.behind());
+        out.gauge(
+                "tidemark_adopted_margin_seconds",
                 "Shortest time that the server may be away before producers trim what it hasn't read; +Inf if nobody trims",
-                this,
-                all -> all.adopted.marginMs() == Long.MAX_VALUE
-                        ? Double.POSITIVE_INFINITY
-                        : all.adopted.marginMs() / 1e3);
-        counter(
-                "tidemark.adopted.lost.events",
+                all.marginMs() == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : all.marginMs() / 1e3);
+        out.counter(
+                "tidemark_adopted_lost_events",
                 "Entries of adopted streams that went away before they were read",
-                sources,
-                all -> all.sum(Adopter::lostEvents));
-        gauge(
-                "tidemark.adopted.trim.held.events",
+                sources.sum(Adopter::lostEvents));
+        out.gauge(
+                "tidemark_adopted_trim_held_events",
                 "Entries beyond the windows that stay in Redis because a consumer group needs them, or one is too large",
-                this,
-                all -> all.adopted.held());
+                all.held());
         String polls = "Questions to Redis about adopted streams: for new entries, or for everything about a key";
-        counter(
-                "tidemark.adopted.polls",
-                polls,
-                Tags.of("kind", "short"),
-                sources,
-                all -> all.sum(Adopter::shortPolls));
-        counter("tidemark.adopted.polls", polls, Tags.of("kind", "full"), sources, all -> all.sum(Adopter::fullPolls));
+        out.counter("tidemark_adopted_polls", polls, sources.sum(Adopter::shortPolls), "kind", "short");
+        out.counter("tidemark_adopted_polls", polls, sources.sum(Adopter::fullPolls), "kind", "full");
     }
 
     private void tier(TierFigures tier) {
-        gauge("tidemark.tier.up", "1 if the tier can be written, else 0", tier, all -> all.isReached() ? 1 : 0);
-        gauge(
-                "tidemark.tier.lag.seconds",
+        out.gauge("tidemark_tier_up", "1 if the tier can be written, else 0", tier.isReached() ? 1 : 0);
+        out.gauge(
+                "tidemark_tier_lag_seconds",
                 "Time since the oldest archived event that the tier lacks was archived",
-                tier,
-                all -> all.lagMs() / 1e3);
-        counter("tidemark.tier.segments", "Segments stored in the tier", tier, TierFigures::segments);
-        counter("tidemark.tier.bytes", "Bytes of the segments stored in the tier", tier, TierFigures::bytes);
-        counter("tidemark.tier.failures", "Attempts to write to the tier that failed", tier, TierFigures::failures);
+                tier.lagMs() / 1e3);
+        out.counter("tidemark_tier_segments", "Segments stored in the tier", tier.segments());
+        out.counter("tidemark_tier_bytes", "Bytes of the segments stored in the tier", tier.bytes());
+        out.counter("tidemark_tier_failures", "Attempts to write to the tier that failed", tier.failures());
     }
 }

@@ -17,7 +17,6 @@ import java.util.List;
  * @param chosen streams that have figures of their own
  */
 record StreamTotals(int streams, long overRetained, long foldLagMs, long archiveBytes, List<Chosen> chosen) {
-    static final StreamTotals NONE = new StreamTotals(0, 0, 0, 0, List.of());
 
     /** A stream that has figures of its own. */
     record Chosen(KeeperStream stream, Seam seam) {}
