@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer.Answer;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,8 @@ class CommandProcessIT {
         builder.environment().put("TIDEMARK_URL", server.url());
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         String classPath = System.getProperty("java.class.path");
-        builder.environment().put("T", java + " -cp " + classPath + " dev.tidemark.cli.Main");
+        builder.environment()
+                .put("T", java + " " + TestJvms.FIRST_COMPILER + " -cp " + classPath + " dev.tidemark.cli.Main");
         return builder.redirectOutput(dir.resolve("out").toFile())
                 .redirectError(dir.resolve("err").toFile())
                 .start();

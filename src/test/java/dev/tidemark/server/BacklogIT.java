@@ -46,21 +46,7 @@ class BacklogIT {
     private int refused;
 
     private static ServerProcess start(Path data) {
-        ProcessBuilder builder = new ProcessBuilder(
-                ServerProcess.java(),
-                HEAP,
-                "-XX:+ExitOnOutOfMemoryError",
-                "-jar",
-                ServerProcess.jar(),
-                "serve",
-                "--port",
-                "0",
-                "--data",
-                data.toString());
-        builder.environment().putAll(ENVIRONMENT);
-        ServerProcess server = ServerProcess.of(data, builder);
-        server.awaitReady();
-        return server;
+        return ServerProcess.startJvm(data, ENVIRONMENT, List.of(HEAP, "-XX:+ExitOnOutOfMemoryError"));
     }
 
     private static String name(int stream) {

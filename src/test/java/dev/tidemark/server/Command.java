@@ -53,8 +53,11 @@ public record Command(int exit, byte[] out, String err) {
 
     /** Words that start the jar with {@code words}. */
     public static List<String> command(List<String> words) {
-        List<String> command = new ArrayList<>(
-                List.of(ServerProcess.java(), "-XX:TieredStopAtLevel=1", "-Xmx128m", "-jar", ServerProcess.jar()));
+        List<String> command = new ArrayList<>(List.of(ServerProcess.java()));
+        command.addAll(SharedClasses.use());
+        // The compiler and the collector that bin/tidemark gives to commands.
+        command.addAll(List.of(TestJvms.FIRST_COMPILER, "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"));
+        command.addAll(List.of("-Xmx128m", "-jar", ServerProcess.jar()));
         command.addAll(words);
         return command;
     }

@@ -38,8 +38,6 @@ final class NodeProcess implements AutoCloseable {
         environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + nodePort);
         environment.put("TIDEMARK_HTTP_HOST", place.host());
         environment.put("TIDEMARK_INSECURE", "true");
-        // Nodes start anew all the time here. With all compilers, they would need minutes to settle on a small machine.
-        environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
         process = launch();
     }
 

@@ -70,6 +70,7 @@ public final class ServerProcess implements AutoCloseable {
     public static ServerProcess startJvm(Path data, Map<String, String> environment, List<String> jvm) {
         List<String> command = new ArrayList<>(List.of(java()));
         command.addAll(SharedClasses.use());
+        command.add(TestJvms.FIRST_COMPILER);
         command.addAll(jvm);
         command.addAll(List.of("-jar", jar(), "serve", "--port", "0", "--data", data.toString()));
         ProcessBuilder builder = new ProcessBuilder(command);
@@ -90,8 +91,7 @@ public final class ServerProcess implements AutoCloseable {
         command.add(java());
         command.addAll(SharedClasses.use());
         command.add("-Xmx512m");
-        // Most of these servers end before the work of the second compiler pays.
-        command.add("-XX:TieredStopAtLevel=1");
+        command.add(TestJvms.FIRST_COMPILER);
         command.add("-jar");
         command.add(jar());
         command.addAll(List.of("serve", "--port", "0", "--data", data.toString()));
@@ -103,7 +103,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts another build, such as that of a release, and doesn't wait. */
     public static ServerProcess launchJar(String jar, Path data, Map<String, String> environment, String... words) {
-        List<String> command = new ArrayList<>(List.of(java(), "-XX:TieredStopAtLevel=1", "-jar", jar));
+        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER, "-jar", jar));
         command.addAll(List.of(words));
         command.addAll(List.of("--data", data.toString()));
         ProcessBuilder builder = new ProcessBuilder(command);

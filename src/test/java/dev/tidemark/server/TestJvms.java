@@ -10,6 +10,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The build runs test classes in several JVMs side by side. This keeps them out of each other's ports and files. */
 public final class TestJvms {
+    /** A flag for JVMs that tests start: they end before the work of the second compiler pays. */
+    public static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1";
+
     private static final int PORTS = 2_000;
     /** Each JVM has its own ports, below those that the system gives to connections. So a server can be restarted on its port. */
     private static final int FIRST_PORT = 10_000 + PORTS * Integer.getInteger("tidemark.jvm", 0);

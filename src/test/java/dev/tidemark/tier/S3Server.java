@@ -52,6 +52,7 @@ public final class S3Server implements AutoCloseable {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
+                        TestJvms.FIRST_COMPILER,
                         "-Dlogback.configurationFile=src/test/s3proxy/logback.xml",
                         "-cp",
                         LIBRARIES + "/*",
