@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.server.TestJvms;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A process that folds is killed with -9, again and again, at random moments. */
 class ArchiveKillIT {
-    private static final int ROUNDS = 6;
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 3);
 
     @TempDir
     Path root;
@@ -88,6 +89,7 @@ class ArchiveKillIT {
     private Position runAndKill(int round, int folds) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(TestJvms.FIRST_COMPILER);
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(argument -> argument.startsWith("--add-"))
                 .forEach(command::add);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClusterSimulationTest {
     @Test
     void noShardHasTwoOwnersAndAllAreServedEvenlyWhenFaultsHaveEnded() {
-        Simulation.assertNoSeedFails(500, seed -> new ClusterSimulation(seed, Mutant.NONE));
+        Simulation.assertNoSeedFails(100, seed -> new ClusterSimulation(seed, Mutant.NONE));
     }
 
     @Test

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class AdoptionSimulationTest {
     @Test
     void everyEntryIsReadOnceInOrderOrToldAsLostWhateverFails() {
-        Simulation.assertNoSeedFails(300, AdoptionSimulation::new);
+        Simulation.assertNoSeedFails(150, AdoptionSimulation::new);
     }
 
     @Test

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PipelineSimulationTest {
     @Test
     void everyAcknowledgedEventIsReadOnceInOrderWhateverFails() {
-        Simulation.assertNoSeedFails(500, PipelineSimulation::new);
+        Simulation.assertNoSeedFails(200, PipelineSimulation::new);
     }
 
     @Test

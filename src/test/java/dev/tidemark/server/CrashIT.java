@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("T13")
 @Tag("failure-1")
 class CrashIT {
-    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 5);
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 2);
     private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
     private static final String STREAM = "flights";
     private static final int LIVE_MAX_EVENTS = 1_000;

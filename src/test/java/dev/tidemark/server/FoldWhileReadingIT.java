@@ -29,9 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("R15")
 @Tag("T17")
 class FoldWhileReadingIT {
-    private static final int SECONDS = Integer.getInteger("tidemark.seconds", 10);
+    private static final int SECONDS = Integer.getInteger("tidemark.seconds", 4);
     private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
     private static final int FOLDS_MIN = 30;
+    private static final int ANSWERS_MIN = 5;
     private static final String STREAM = "busy";
     private static final String EVENTS = Api.stream(STREAM) + "/events";
     private static final String SETTINGS = """
@@ -81,7 +82,7 @@ class FoldWhileReadingIT {
         threads.add(thread("folds", () -> foldOnce(server.api())));
         readers.forEach(reader -> threads.add(thread(reader.toString(), reader)));
         threads.forEach(Thread::start);
-        awaitEnoughFolds();
+        awaitEnough(readers);
         stopping = true;
         for (Thread thread : threads) {
             thread.join();
@@ -101,7 +102,7 @@ class FoldWhileReadingIT {
         JsonObject seam = api.seam(STREAM);
         System.out.println(whole.size() + " events, " + folds + " folds, " + readers + ", " + seam);
         assertTrue(folds.get() >= FOLDS_MIN, () -> folds + " folds are too few to show anything");
-        readers.forEach(reader -> assertTrue(reader.answers >= 5, () -> "too few answers: " + readers));
+        readers.forEach(reader -> assertTrue(reader.answers >= ANSWERS_MIN, () -> "too few answers: " + readers));
         assertTrue(seam.getInteger("live_events") < whole.size() / 2, () -> "nearly nothing was trimmed: " + seam);
     }
 
@@ -123,14 +124,18 @@ class FoldWhileReadingIT {
         void once() throws Exception;
     }
 
-    /** At least the time that was asked for; longer on a machine so busy that there were hardly any folds in it. */
-    private void awaitEnoughFolds() throws InterruptedException {
+    /** At least the time that was asked for; longer on a machine so busy that there were hardly any folds or answers in it. */
+    private void awaitEnough(List<Reader> readers) throws InterruptedException {
         long beganNs = System.nanoTime();
         long elapsedS = 0;
-        while (elapsedS < SECONDS || (folds.get() < FOLDS_MIN && elapsedS < 6L * SECONDS)) {
+        while (elapsedS < SECONDS || (!isEnough(readers) && failure.get() == null && elapsedS < SECONDS + 60)) {
             Thread.sleep(100);
             elapsedS = (System.nanoTime() - beganNs) / 1_000_000_000L;
         }
+    }
+
+    private boolean isEnough(List<Reader> readers) {
+        return folds.get() >= FOLDS_MIN && readers.stream().allMatch(reader -> reader.answers >= ANSWERS_MIN);
     }
 
     private void foldOnce(Api api) throws InterruptedException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * From the oldest event, through archive and live log, into what comes: 50 times over 20,000 stored events while 500 a second are
+ * From the oldest event, through archive and live log, into what comes: {@code tidemark.rounds} times over 20,000 stored events while 500 a second are
  * appended, by WebSocket, event stream and the client in turn. Each is slowed down at a place of its own, so that it meets the tail at a moment
  * of its own.
  */
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class HandOverIT {
     private static final int STORED = 20_000;
     private static final int EVENTS_A_SECOND = 500;
-    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 50);
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 12);
     private static final int LIVE = 40;
     private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
 

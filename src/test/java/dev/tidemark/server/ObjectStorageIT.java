@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -212,6 +213,8 @@ class ObjectStorageIT {
                 JsonObject answer = api.append(BUSY, lines).json();
                 acknowledged.add(answer.getString("first"));
                 acknowledged.add(answer.getString("last"));
+                // The test reads all of these events four times.
+                Waiting.ms(30);
             }
         });
         writer.start();
@@ -259,9 +262,10 @@ class ObjectStorageIT {
         assertEquals(acknowledged.get(0), ids.get(0));
         String last = ids.get(ids.size() - 1);
         assertTrue(
-                ids.containsAll(acknowledged.stream()
-                        .filter(id -> id.compareTo(last) <= 0)
-                        .toList()),
+                Set.copyOf(ids)
+                        .containsAll(acknowledged.stream()
+                                .filter(id -> id.compareTo(last) <= 0)
+                                .toList()),
                 "all events up to the last one are there");
         assertTrue(ids.size() >= 1_000, () -> ids.size() + " events");
 

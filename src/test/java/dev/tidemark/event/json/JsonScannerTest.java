@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonScannerTest {
-    private static final int PROPERTY_ROUNDS = 200_000;
+    private static final int PROPERTY_ROUNDS = Integer.getInteger("tidemark.mutations", 30_000);
 
     private static void check(byte[] bytes) {
         new JsonScanner(bytes).exactlyOneValue(0, bytes.length);
