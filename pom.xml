@@ -39,6 +39,8 @@
     <client>${project.build.directory}/tidemark-client</client>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
     <test.jvms>2</test.jvms>
+    <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
+    <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.compiler>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->
     <jvm.opens>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</jvm.opens>
   </properties>
@@ -306,6 +308,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <version>${awaitility.version}</version>
@@ -427,8 +434,10 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
+          <!-- Short classes come last, so no JVM waits long for another. -->
+          <runOrder>alphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
@@ -436,8 +445,10 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
+          <!-- The long classes of tier and server come first, so no JVM waits long for another at the end. -->
+          <runOrder>reversealphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <systemPropertyVariables>
@@ -458,8 +469,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Puts lit-html beside the console, notes the commit, packs the client's jar, and names the tests that were skipped because
-             this machine lacks something. -->
+        <!-- Puts lit-html beside the console, notes the commit, packs the client's jar, and names the slowest tests, and those that
+             were skipped because this machine lacks something. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
@@ -532,7 +543,7 @@
             </configuration>
           </execution>
           <execution>
-            <id>forget-skipped-tests</id>
+            <id>forget-last-tests</id>
             <phase>process-test-classes</phase>
             <goals>
               <goal>run</goal>
@@ -540,17 +551,25 @@
             <configuration>
               <target>
                 <delete dir="${project.build.directory}/skipped-tests"/>
+                <delete file="${project.build.directory}/test-durations.txt" quiet="true"/>
               </target>
             </configuration>
           </execution>
           <execution>
-            <id>name-skipped-tests</id>
+            <id>name-slow-and-skipped-tests</id>
             <phase>post-integration-test</phase>
             <goals>
               <goal>run</goal>
             </goals>
             <configuration>
               <target>
+                <concat>
+                  <header filtering="no">The slowest test classes; all are in target/test-durations.txt:${line.separator}</header>
+                  <fileset dir="${project.build.directory}" includes="test-durations.txt"/>
+                  <filterchain>
+                    <headfilter lines="8"/>
+                  </filterchain>
+                </concat>
                 <concat fixlastline="yes">
                   <fileset dir="${project.build.directory}" includes="skipped-tests/*"/>
                 </concat>
@@ -641,6 +660,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Long simulations are worth the second compiler. -->
+      <id>many-seeds</id>
+      <activation>
+        <property>
+          <name>tidemark.seeds</name>
+        </property>
+      </activation>
+      <properties>
+        <test.compiler>-XX:TieredStopAtLevel=4</test.compiler>
+      </properties>
+    </profile>
     <profile>
       <!-- For packaging/build: the jar only, without the checks of the code that a build for developers makes. -->
       <id>jar-only</id>
