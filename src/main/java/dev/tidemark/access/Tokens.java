@@ -1,12 +1,11 @@
 package dev.tidemark.access;
 
+import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.event.text.WholeText;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -23,8 +22,6 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
@@ -43,7 +40,6 @@ import org.yaml.snakeyaml.nodes.Tag;
  * are kept. A token is found by its hash, so the time that this takes says nothing about other tokens.
  */
 final class Tokens {
-    private static final Logger LOG = LoggerFactory.getLogger(Tokens.class);
     /** Expiry of a token that doesn't expire. */
     static final long NEVER = Units.NONE;
 
@@ -91,20 +87,10 @@ final class Tokens {
     }
 
     static String hash(String token) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(BodyHash.sha256(token.getBytes(StandardCharsets.UTF_8)));
     }
 
     // ---- the file
-
-    /** The good entries of a file. The log names the others. */
-    static List<Entry> parse(String file) {
-        return parse(file, reason -> LOG.error("{}", reason));
-    }
 
     /** The good entries of a file. {@code told} gets a sentence for each other one. */
     static List<Entry> parse(String file, Consumer<String> told) {

@@ -40,18 +40,9 @@ public final class TokensFile {
     /** A token of the file, without its secret. */
     public record Listed(String name, Rights rights, long expiresMs) {}
 
-    /** All good tokens of the file; none if there is no file. */
-    public List<Listed> list() {
-        return listed(Tokens.parse(text().text()));
-    }
-
     /** All good tokens of the file. {@code leftOut} gets a sentence for each other entry. */
     public List<Listed> list(Consumer<String> leftOut) {
-        return listed(Tokens.parse(text().text(), leftOut));
-    }
-
-    private static List<Listed> listed(List<Tokens.Entry> entries) {
-        return entries.stream()
+        return Tokens.parse(text().text(), leftOut).stream()
                 .map(entry -> new Listed(entry.name(), entry.rights(), entry.expiresMs()))
                 .toList();
     }

@@ -2,8 +2,6 @@ package dev.tidemark.adopt;
 
 import dev.tidemark.adopt.AdoptionStatus.State;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.SourceKey;
-import java.util.List;
 
 /**
  * Figures of an adopted stream. They belong to the event loop of the source, but {@link #shown}, which any thread may read.
@@ -16,7 +14,6 @@ final class AdoptionFigures {
     long behind = AdoptionStatus.UNPOLLED;
     long trimmedBefore = -1;
     long length;
-    List<SourceKey.Group> groups = List.of();
     private long trimmedByUs;
     /** The first entry that is too large for the archive. */
     Position tooLarge = Position.ZERO;
@@ -84,7 +81,6 @@ final class AdoptionFigures {
                 trimmedBefore,
                 lost,
                 length,
-                groups,
                 blockingGroup,
                 blockedSinceMs,
                 tooLarge,

@@ -1,8 +1,6 @@
 package dev.tidemark.adopt;
 
 import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.SourceKey;
-import java.util.List;
 import java.util.Locale;
 
 /**
@@ -16,7 +14,6 @@ import java.util.Locale;
  *     doesn't count
  * @param lost number of entries that were lost since the start of the process; a loss of unknown number counts as one
  * @param length number of entries in Redis at the last full poll
- * @param groups consumer groups at the last full poll
  * @param blockingGroup the consumer group that keeps a trim from going further; empty if there is none
  * @param blockedSinceMs time since which that is so, Unix milliseconds; 0 if it isn't
  * @param tooLarge the first entry that is too large for the archive, and that holds the trim until it is released;
@@ -31,7 +28,6 @@ public record AdoptionStatus(
         long trimmedBefore,
         long lost,
         long length,
-        List<SourceKey.Group> groups,
         String blockingGroup,
         long blockedSinceMs,
         Position tooLarge,
@@ -49,13 +45,8 @@ public record AdoptionStatus(
     public static final AdoptionStatus NO_SOURCE = unseen(
             State.AWAY, "nothing is archived: the server was started without its source (--source, or adopt.sources)");
 
-    public AdoptionStatus {
-        groups = List.copyOf(groups);
-    }
-
     private static AdoptionStatus unseen(State state, String trouble) {
-        return new AdoptionStatus(
-                state, UNPOLLED, Long.MAX_VALUE, -1, 0, 0, List.of(), "", 0, Position.ZERO, "", trouble);
+        return new AdoptionStatus(state, UNPOLLED, Long.MAX_VALUE, -1, 0, 0, "", 0, Position.ZERO, "", trouble);
     }
 
     /** The trouble that somebody has to mend; empty if there is none. */

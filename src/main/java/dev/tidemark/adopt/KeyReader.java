@@ -203,7 +203,6 @@ final class KeyReader {
         stream.lookedNs = clock.monotonicNs();
         stream.grouped = answer.hasGroup(stream.group());
         figures.length = answer.length();
-        figures.groups = answer.groups();
         if (atStart && answer.counts()) {
             figures.trimmedBefore = verdict.place().ordinal();
         }

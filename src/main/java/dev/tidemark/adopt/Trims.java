@@ -24,10 +24,6 @@ final class Trims {
     private static final int STEP_BYTES = 1 << 20;
     private static final int STEP_ENTRIES_MIN = 10;
     private static final int STEP_ENTRIES_MAX = 1_000;
-    /** Ids from here on are Unix milliseconds with 13 digits, up to the year 2286. */
-    private static final long TIME_MS_MIN = 1_000_000_000_000L;
-
-    private static final long TIME_MS_MAX = 9_999_999_999_999L;
 
     private final SafeMark safe;
     private final Clock clock;
@@ -149,8 +145,7 @@ final class Trims {
 
     /** Beginning of the window of time. There is none if the ids aren't times. */
     private Position keepFrom(AdoptedStream stream, long ageMs) {
-        long idMs = stream.watermark.ms();
         long fromMs = ageMs == Units.NONE ? 0 : clock.wallMs() - ageMs;
-        return fromMs > 0 && idMs >= TIME_MS_MIN && idMs <= TIME_MS_MAX ? new Position(fromMs, 0) : Position.ZERO;
+        return fromMs > 0 && stream.watermark.hasTime() ? new Position(fromMs, 0) : Position.ZERO;
     }
 }

@@ -39,8 +39,6 @@ public final class ArchiveTroubles {
     /** Damaged files that were put aside, by stream. They are named until somebody removes them, also after a restart. */
     private final Map<StreamId, List<String>> aside = new ConcurrentHashMap<>();
 
-    public ArchiveTroubles() {}
-
     /** Takes the names of a stream's damaged files that were put aside, as a look at its folder found them. */
     public void putAside(StreamId stream, List<String> files) {
         if (files.isEmpty()) {

@@ -81,20 +81,11 @@ final class AdoptCommand implements Runnable {
                 return now;
             }
             terminal.progress(now::progress);
-            pause();
+            Terminal.pause(LOOK_MS);
         }
     }
 
     private static AdoptedStreamText look(TidemarkClient client, String stream) {
         return new AdoptedStreamText(StreamsCommand.one(client, stream));
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(LOOK_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.refused("interrupted");
-        }
     }
 }

@@ -122,13 +122,7 @@ final class AdoptedStreamText {
                     "  entry " + tooLarge + " is too large for the archive, and stays in Redis with all behind it. To"
                             + " let it go: tidemark streams release " + name + " " + tooLarge + "\n");
         }
-        byte[] groups = adopted.raw("groups");
-        text.append(groups(
-                groups == null
-                        ? List.of()
-                        : JsonFields.elements(groups).stream()
-                                .map(JsonFields::of)
-                                .toList()));
+        text.append(groups(adopted.objects("groups")));
         return text.toString();
     }
 

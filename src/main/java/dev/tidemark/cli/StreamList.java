@@ -67,15 +67,11 @@ final class StreamList {
     /** Id of the newest event. The tail is no event if the stream ends with a loss. */
     private static String newest(JsonFields stream) {
         String tail = stream.text("tail", "");
-        byte[] losses = stream.raw("losses");
-        return losses == null
-                ? tail
-                : JsonFields.elements(losses).stream()
-                        .map(JsonFields::of)
-                        .filter(loss -> tail.equals(loss.text("to")))
-                        .map(loss -> loss.text("from", ""))
-                        .findFirst()
-                        .orElse(tail);
+        return stream.objects("losses").stream()
+                .filter(loss -> tail.equals(loss.text("to")))
+                .map(loss -> loss.text("from", ""))
+                .findFirst()
+                .orElse(tail);
     }
 
     /** The time since the event with this id; -1 if there is none, or if its id isn't a time. */

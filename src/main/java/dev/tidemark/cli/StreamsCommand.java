@@ -86,10 +86,7 @@ final class StreamsCommand implements Runnable {
                     throw CommandFailure.refused(
                             "the list of streams isn't complete, because a part of the cluster has no node now; try again");
                 }
-                byte[] streams = page.raw("streams");
-                for (byte[] stream : streams == null ? List.<byte[]>of() : JsonFields.elements(streams)) {
-                    all.add(JsonFields.of(stream));
-                }
+                all.addAll(page.objects("streams"));
                 after = page.text("next");
             } catch (JsonFields.Malformed e) {
                 throw CommandFailure.refused("the server's answer isn't a list of streams: " + e.getMessage());

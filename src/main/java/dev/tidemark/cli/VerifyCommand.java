@@ -9,6 +9,7 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.server.OfflineVerify;
@@ -112,23 +113,19 @@ final class VerifyCommand implements Callable<Integer> {
             }
             for (String name : only == null ? all : List.of(only)) {
                 begin(name);
-                verify.begin(name);
-                CheckProgress progress;
-                do {
-                    progress = verify.next();
-                    progress.findings().forEach(finding -> print(finding, verify.idText(finding.event())));
-                    progress(progress.bytes(), progress.bytesTotal(), progress.events());
-                } while (!progress.end());
-                end(
-                        progress.files(),
-                        progress.events(),
-                        progress.bytes(),
-                        verify.idText(progress.first()),
-                        verify.idText(progress.last()),
-                        -1);
+                verify.check(name, this::checked);
             }
         } catch (ConfigurationException e) {
             throw CommandFailure.usage("--data: " + e.getMessage());
+        }
+    }
+
+    private void checked(Generation generation, CheckProgress progress) {
+        progress.findings().forEach(finding -> print(finding, finding.eventId(generation)));
+        progress(progress.bytes(), progress.bytesTotal(), progress.events());
+        if (progress.end()) {
+            String first = idText(generation, progress.first());
+            end(progress.files(), progress.events(), progress.bytes(), first, idText(generation, progress.last()), -1);
         }
     }
 
@@ -157,19 +154,20 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     private void checked(BackupCheck.Checked backedUp) {
+        Generation generation = backedUp.stream().generation();
         begin(backedUp.stream().name().value());
         backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
         end(
                 backedUp.segments(),
                 backedUp.events(),
                 backedUp.bytes(),
-                idText(backedUp, backedUp.first()),
-                idText(backedUp, backedUp.last()),
+                idText(generation, backedUp.first()),
+                idText(generation, backedUp.last()),
                 -1);
     }
 
-    private static @Nullable String idText(BackupCheck.Checked backedUp, Position id) {
-        return id.equals(Position.ZERO) ? null : backedUp.stream().generation().idText(id);
+    private static @Nullable String idText(Generation generation, Position id) {
+        return id.equals(Position.ZERO) ? null : generation.idText(id);
     }
 
     // ---- online

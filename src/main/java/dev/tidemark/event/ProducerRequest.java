@@ -7,8 +7,4 @@ package dev.tidemark.event;
  * @param body hash of its body
  * @param client sender as {@code address#connection}; empty if unknown
  */
-public record ProducerRequest(Producer producer, BodyHash body, String client) {
-    public ProducerRequest(Producer producer, BodyHash body) {
-        this(producer, body, "");
-    }
-}
+public record ProducerRequest(Producer producer, BodyHash body, String client) {}

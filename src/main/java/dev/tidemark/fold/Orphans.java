@@ -142,9 +142,4 @@ public final class Orphans {
     boolean isDone() {
         return unseen.isEmpty() && unfolded.isEmpty() && looking == 0 && folding == 0;
     }
-
-    /** Number of streams with something to fold, so far. */
-    int found() {
-        return found;
-    }
 }

@@ -1,7 +1,6 @@
 package dev.tidemark.http;
 
 import dev.tidemark.edge.Certificates;
-import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.event.Limits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -81,10 +80,5 @@ public record HttpOptions(
             long closeMs,
             long partMs) {
         public static final Timeouts DEFAULT = new Timeouts(60_000, 30_000, 2_000, 15_000, 20_000, 20_000, 5_000, 0);
-
-        /** Time for which a client may take too little of its answer. Then the client is cut off, even if it is still there. */
-        public long stallMs() {
-            return OutputWatch.stallMs(pongMs);
-        }
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what a user wants to adopt, and the rules for trimming there. */
@@ -40,10 +41,10 @@ final class AdoptionChanges {
         return new Adoption(
                 from.source(),
                 from.key(),
-                flag(written, HOLD, from.hold()),
-                respectsGroups(written, from.respectGroups()),
-                ignored(written, from.ignoreGroups()),
-                idleMs(written, from.ignoreIdleMs()));
+                take(written, HOLD, AdoptionChanges::holds, from.hold()),
+                take(written, RESPECT_GROUPS, AdoptionChanges::respectsGroups, from.respectGroups()),
+                take(written, IGNORE_GROUPS, AdoptionChanges::ignored, from.ignoreGroups()),
+                take(written, IGNORE_IDLE, AdoptionChanges::idleMs, from.ignoreIdleMs()));
     }
 
     private static Adoption from(StreamName name, Object adopt, @Nullable Adoption before) {
@@ -81,23 +82,21 @@ final class AdoptionChanges {
         return text;
     }
 
-    private static boolean flag(Map<String, @Nullable Object> written, String setting, boolean before) {
-        if (!written.containsKey(setting)) {
-            return before;
-        }
-        Object value = written.remove(setting);
+    /** Removes a rule from {@code written} and reads it; {@code before} if it isn't there. */
+    private static <T> T take(
+            Map<String, @Nullable Object> written, String rule, Function<@Nullable Object, T> reader, T before) {
+        return written.containsKey(rule) ? reader.apply(written.remove(rule)) : before;
+    }
+
+    private static boolean holds(@Nullable Object value) {
         return switch (String.valueOf(value)) {
             case "true" -> true;
             case "false", "null" -> false;
-            default -> throw wrong(setting, value, "true or false");
+            default -> throw wrong(HOLD, value, "true or false");
         };
     }
 
-    private static boolean respectsGroups(Map<String, @Nullable Object> written, boolean before) {
-        if (!written.containsKey(RESPECT_GROUPS)) {
-            return before;
-        }
-        Object value = written.remove(RESPECT_GROUPS);
+    private static boolean respectsGroups(@Nullable Object value) {
         return switch (String.valueOf(value)) {
             case "all", "null" -> true;
             case "none" -> false;
@@ -105,11 +104,7 @@ final class AdoptionChanges {
         };
     }
 
-    private static List<String> ignored(Map<String, @Nullable Object> written, List<String> before) {
-        if (!written.containsKey(IGNORE_GROUPS)) {
-            return before;
-        }
-        Object value = written.remove(IGNORE_GROUPS);
+    private static List<String> ignored(@Nullable Object value) {
         if (value == null) {
             return List.of();
         }
@@ -122,11 +117,7 @@ final class AdoptionChanges {
         throw wrong(IGNORE_GROUPS, value, "a list of names");
     }
 
-    private static long idleMs(Map<String, @Nullable Object> written, long before) {
-        if (!written.containsKey(IGNORE_IDLE)) {
-            return before;
-        }
-        Object value = written.remove(IGNORE_IDLE);
+    private static long idleMs(@Nullable Object value) {
         if (value == null || value.equals("none")) {
             return 0;
         }

@@ -34,9 +34,4 @@ public record AppendRequest(
         String connection,
         boolean archived,
         boolean mayImport,
-        BodyOptions options) {
-    /** The name as text. */
-    public String stream() {
-        return name.value();
-    }
-}
+        BodyOptions options) {}

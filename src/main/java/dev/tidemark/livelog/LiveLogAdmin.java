@@ -2,7 +2,6 @@ package dev.tidemark.livelog;
 
 import dev.tidemark.event.id.StreamId;
 import io.vertx.core.Future;
-import java.util.Map;
 
 /** Makes and removes a stream's data in Redis. */
 public interface LiveLogAdmin {
@@ -12,9 +11,6 @@ public interface LiveLogAdmin {
      * @param description the stream's description for the registry, JSON
      */
     Future<Void> create(StreamId stream, int stripes, String description);
-
-    /** The registry: the descriptions given to {@link #create}, by the names of streams. */
-    Future<Map<String, String>> registered();
 
     /** Removes the keys of one incarnation of a stream, its seam copy and its copy in the registry. No error if any of these is missing. */
     Future<Void> delete(StreamId stream, int stripes);

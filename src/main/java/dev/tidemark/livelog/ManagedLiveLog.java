@@ -5,7 +5,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
@@ -78,11 +77,6 @@ public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, Live
     @Override
     public Future<Void> create(StreamId stream, int stripes, String description) {
         return isAdopted(stream) ? Future.succeededFuture() : admin.create(stream, stripes, description);
-    }
-
-    @Override
-    public Future<Map<String, String>> registered() {
-        return admin.registered();
     }
 
     @Override

@@ -65,9 +65,7 @@ public record SourceKey(
     /**
      * A consumer group.
      *
-     * @param consumers number of its consumers
-     * @param pending number of entries that were delivered but not acknowledged
      * @param delivered the last id that was delivered, cut to what a position holds
      */
-    public record Group(String name, long consumers, long pending, Position delivered) {}
+    public record Group(String name, Position delivered) {}
 }

@@ -34,11 +34,6 @@ public record SourceTrim(
         ignoreGroups = List.copyOf(ignoreGroups);
     }
 
-    /** True if anything may go away at all. */
-    public boolean hasWindow() {
-        return keepFrom.isAfter(Position.ZERO) || keepEntries < Long.MAX_VALUE;
-    }
-
     /**
      * The answer to a trim.
      *

@@ -52,11 +52,9 @@ public interface Reads {
 
     /** A merge-read under way, pulled page by page. So memory stays flat, however long the range is. */
     interface Scan {
-        /** The next page. Don't call this before the last call has completed, nor after a page with {@code end}. */
-        Future<ReadPage> next();
 
         /**
-         * Like {@link #next}, with bounds on the page.
+         * The next page. Don't call this before the last call has completed, nor after a page with {@code end}.
          *
          * @param eventsMax most events of the page
          * @param bytesMax the page ends with the event that reaches this many bytes of JSON

@@ -1,12 +1,53 @@
 package dev.tidemark.read;
 
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.tier.SegmentPacker;
 import io.vertx.core.Future;
+import java.util.function.Supplier;
 
-/** A copy of a stream's archive for a backup, pulled piece by piece. Nothing is read before it is asked for. */
-public interface StreamCopy {
+/**
+ * A copy of a stream's archive for a backup, pulled piece by piece and read on workers. Nothing is read before it is asked for. Events that
+ * left the local disk come as the tier has them.
+ */
+public final class StreamCopy {
+    private final StreamSource source;
+    private final ArchiveCopy copy;
+    private final Supplier<byte[]> pieces;
+
+    private StreamCopy(StreamSource source, Position after) {
+        this.source = source;
+        copy = source.archive().copy(after);
+        Supplier<byte[]> copied = source.archive().copiedSegment(after);
+        pieces = copied == null ? new SegmentPacker(copy)::next : copied;
+    }
+
+    static Future<StreamCopy> begin(StreamSource source, Position after) {
+        return source.onWorker(() -> {
+            source.archive().open();
+            Position watermark = source.archive().watermark();
+            if (after.isAfter(watermark)) {
+                throw new Problem(
+                        Problem.Kind.POSITION_AHEAD,
+                        "the archive of '" + source.stream().name() + "' ends at "
+                                + (watermark.equals(Position.ZERO)
+                                        ? "its beginning"
+                                        : source.generation().idText(watermark))
+                                + ", before the position that was asked for");
+            }
+            return new StreamCopy(source, after);
+        });
+    }
+
     /** The stream's record, a JSON object. */
-    Future<String> record();
+    public Future<String> record() {
+        return source.onWorker(copy::record);
+    }
 
     /** The next bytes of the segment; none at its end. Don't call this before the last call has completed. */
-    Future<byte[]> next();
+    public Future<byte[]> next() {
+        return source.onWorker(pieces::get);
+    }
 }

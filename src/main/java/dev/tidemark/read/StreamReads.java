@@ -144,13 +144,13 @@ public final class StreamReads implements Reads, Audits.Port {
                 }
                 source.catchesUp();
             }
-            return RangeRead.start(counted(source), pace, request);
+            return RangeRead.start(counted(source), request);
         });
     }
 
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
-        return with(name, source -> RangeRead.start(counted(source), pace, range));
+        return with(name, source -> RangeRead.start(counted(source), range));
     }
 
     @Override
@@ -216,7 +216,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<StreamCopy> copy(StreamName name, Position after) {
-        return with(name, source -> ArchivedCopy.begin(source, after));
+        return with(name, source -> StreamCopy.begin(source, after));
     }
 
     @Override

@@ -12,16 +12,12 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.server.config.ConfigurationException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BiConsumer;
 
 /** The check of a data directory that no server uses. Keeps servers off while reading, and writes nothing. All calls block; one thread. */
 public final class OfflineVerify implements AutoCloseable {
     private final DataDirectory.Reading data;
     private final StreamRecords.Listing listing;
-    private @Nullable ArchiveCheck check;
-    /** Generation of the stream whose check began last. */
-    private Generation checked = new Generation(1);
 
     private OfflineVerify(DataDirectory.Reading data, StreamRecords.Listing listing) {
         this.data = data;
@@ -66,38 +62,23 @@ public final class OfflineVerify implements AutoCloseable {
                 .toList();
     }
 
-    /** Begins the check of a stream, one of {@link #streams}. */
-    public void begin(String stream) {
-        endCheck();
+    /** Checks one of {@link #streams}, and tells of each bounded part. The last one has the totals. */
+    public void check(String stream, BiConsumer<Generation, CheckProgress> told) {
         StreamRecord record = listing.streams().stream()
                 .filter(known -> known.id().name().value().equals(stream))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("no stream " + stream));
-        checked = record.id().generation();
-        check = ArchiveCheck.of(data.archive(), record);
-    }
-
-    /** The id of the event at a position in the stream that is checked; null if there is none. */
-    public @Nullable String idText(Position position) {
-        return position.equals(Position.ZERO) ? null : checked.idText(position);
-    }
-
-    /** Checks the next part of the stream. Each part is bounded. */
-    public CheckProgress next() {
-        return Objects.requireNonNull(check, "begin() comes first").next();
-    }
-
-    private void endCheck() {
-        ArchiveCheck open = check;
-        check = null;
-        if (open != null) {
-            open.close();
+        try (ArchiveCheck check = ArchiveCheck.of(data.archive(), record)) {
+            CheckProgress progress;
+            do {
+                progress = check.next();
+                told.accept(record.id().generation(), progress);
+            } while (!progress.end());
         }
     }
 
     @Override
     public void close() {
-        endCheck();
         data.close();
     }
 }

@@ -31,7 +31,7 @@ class TokensFileTest {
     Path dir;
 
     private List<String> names(TokensFile tokens) {
-        return tokens.list().stream().map(TokensFile.Listed::name).toList();
+        return tokens.list(reason -> {}).stream().map(TokensFile.Listed::name).toList();
     }
 
     @Test
@@ -50,8 +50,8 @@ class TokensFileTest {
         assertEquals(List.of("first", "web", "second"), names(tokens));
         assertEquals(
                 new TokensFile.Listed("first", RIGHTS, 1_800_000_000_000L),
-                tokens.list().get(0));
-        assertEquals(List.of("web/"), tokens.list().get(1).rights().read());
+                tokens.list(reason -> {}).get(0));
+        assertEquals(List.of("web/"), tokens.list(reason -> {}).get(1).rights().read());
         assertTrue(tokens.revoke("web"));
         assertFalse(tokens.revoke("web"));
         assertEquals(List.of("first", "second"), names(tokens));
@@ -85,7 +85,7 @@ class TokensFileTest {
                 written.add(file.substring(from));
                 file.append((filler.get(random.nextInt(4)) + end).repeat(random.nextInt(linesMax)));
             }
-            assertEquals(entries, Tokens.parse(file.toString()), "seed " + seed);
+            assertEquals(entries, parse(file.toString()), "seed " + seed);
             int revoked = random.nextInt(3);
             assertEquals(
                     file.toString().replace(written.get(revoked), ""),
@@ -144,12 +144,11 @@ class TokensFileTest {
     void anEntryThatHasSlippedIsReadButAFieldThatHasSlippedSpoilsItsEntry() {
         String a = "a:\n  sha256: " + Tokens.hash("a") + "\n";
         String b = "b:\n  sha256: " + Tokens.hash("b") + "\n";
-        assertEquals(Tokens.parse(a + b), Tokens.parse(a + " " + b, Assertions::fail));
-        assertEquals(Tokens.parse(a + b), Tokens.parse(a + "\uFEFF" + b, Assertions::fail));
+        assertEquals(parse(a + b), Tokens.parse(a + " " + b, Assertions::fail));
+        assertEquals(parse(a + b), Tokens.parse(a + "\uFEFF" + b, Assertions::fail));
         for (String indent : List.of("", " ", "   ", "\t")) {
             List<String> leftOut = new ArrayList<>();
-            assertEquals(
-                    Tokens.parse(b), Tokens.parse(a + indent + "expires: 2020-01-01T00:00:00Z\n" + b, leftOut::add));
+            assertEquals(parse(b), Tokens.parse(a + indent + "expires: 2020-01-01T00:00:00Z\n" + b, leftOut::add));
             assertTrue(leftOut.get(0).contains("token 'a' is left out"), leftOut.toString());
         }
     }
@@ -169,7 +168,7 @@ class TokensFileTest {
                 "a: &a {sha256: " + Tokens.hash("a") + ", read: [x]}\nb: {<<: *a, sha256: " + Tokens.hash("b") + "}\n";
         Path file = Files.writeString(dir.resolve("tokens.yaml"), text);
         TokensFile tokens = new TokensFile(file);
-        assertEquals(List.of("x"), tokens.list().get(1).rights().read());
+        assertEquals(List.of("x"), tokens.list(reason -> {}).get(1).rights().read());
         assertThrows(IllegalArgumentException.class, () -> tokens.revoke("a"));
         assertEquals(text, Files.readString(file));
     }
@@ -195,11 +194,15 @@ class TokensFileTest {
             })
     void aBadEntryLocksNobodyElseOut(String bad) {
         String good = "good: {sha256: \"" + Tokens.hash("t") + "\", read: [\"\"]}\n";
-        List<Tokens.Entry> read = Tokens.parse("# all\n" + bad.replace("HASH", Tokens.hash("bad")) + "\n" + good);
+        List<Tokens.Entry> read = parse("# all\n" + bad.replace("HASH", Tokens.hash("bad")) + "\n" + good);
         assertEquals(
                 List.of(new Tokens.Entry(
                         "good", Tokens.hash("t"), new Rights(List.of(""), List.of(), false, false), Tokens.NEVER)),
                 read.stream().filter(entry -> !entry.name().equals("bad")).toList());
         assertTrue(read.stream().noneMatch(entry -> entry.rights().admin()));
+    }
+
+    private static List<Tokens.Entry> parse(String file) {
+        return Tokens.parse(file, reason -> {});
     }
 }

@@ -114,7 +114,7 @@ final class ModelKey {
                 page(from, count),
                 older == null ? null : older.getValue(),
                 groups.stream()
-                        .map(name -> new SourceKey.Group(name, 0, 0, Position.ZERO))
+                        .map(name -> new SourceKey.Group(name, Position.ZERO))
                         .toList());
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.cli.FakeServer.Request;
 import dev.tidemark.cli.events.AppendRun;
+import dev.tidemark.cli.events.BadLines;
 import dev.tidemark.cli.events.LineRules;
 import dev.tidemark.cli.events.LineStep;
 import dev.tidemark.cli.events.Retry;
@@ -204,7 +205,7 @@ class AppendIT {
         return new AppendRun(
                 TidemarkClient.builder(server.url()).answerWithin(Duration.ofMillis(200)),
                 "s",
-                LineRules.strict(),
+                new LineRules("application/x-ndjson", false, BadLines.fail, false),
                 new Retry(Duration.ofMillis(retryForMs), false),
                 terminal);
     }

@@ -60,11 +60,6 @@ final class FrontierOfTheStart implements Reads.Scan {
     }
 
     @Override
-    public Future<ReadPage> next() {
-        return next(1_000, 1 << 20);
-    }
-
-    @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
         return scan.next(eventsMax, bytesMax)
                 .compose(page -> sealed && page.bounded() ? afterFinal(page) : Future.succeededFuture(page));

@@ -32,7 +32,7 @@ class ProducerCheckpointsTest {
     }
 
     private static ProducerRequest request(Producer producer) {
-        return new ProducerRequest(producer, new BodyHash(5, 6));
+        return new ProducerRequest(producer, new BodyHash(5, 6), "");
     }
 
     private static List<NewEvent> events(int count) {

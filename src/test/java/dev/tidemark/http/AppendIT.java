@@ -101,7 +101,7 @@ class AppendIT {
             assertEquals(201, raw.send(body).answer().status());
         }
         AppendRequest request = edge.ingest.requests.get(0);
-        assertEquals("a/b", request.stream());
+        assertEquals("a/b", request.name().value());
         assertEquals("Text/Plain", request.contentType());
         assertEquals("gzip, br", request.contentEncoding());
         assertEquals("1764440000123", request.eventTime());
@@ -346,7 +346,7 @@ class AppendIT {
 
     /** Stores at once and answers after a random while. */
     private Future<dev.tidemark.ingest.AppendResult> later(AppendRequest request) {
-        FakeStream stream = edge.reads.stream(request.stream());
+        FakeStream stream = edge.reads.stream(request.name().value());
         stream.add("application/json", request.body().getBytes());
         var result = FakeIngest.stored(stream, 1, false, "live", true);
         Promise<dev.tidemark.ingest.AppendResult> promise = Promise.promise();
@@ -477,7 +477,7 @@ class AppendIT {
     void realClientsAppend() throws Exception {
         var answer = edge.post("/v1/streams/" + "caf%C3%A9" + "/events", "application/json", "{\"é\":\"ü\"}");
         assertEquals(201, answer.statusCode());
-        assertEquals("café", edge.ingest.requests.get(0).stream());
+        assertEquals("café", edge.ingest.requests.get(0).name().value());
         assertArrayEquals(
                 "{\"é\":\"ü\"}".getBytes(StandardCharsets.UTF_8),
                 edge.ingest.requests.get(0).body().getBytes());

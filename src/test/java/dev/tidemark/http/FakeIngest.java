@@ -41,7 +41,7 @@ final class FakeIngest implements Ingest {
         if (request.body().length() == 0) {
             return Future.failedFuture(new Problem(Problem.Kind.BAD_BODY, "the body is empty"));
         }
-        FakeStream stream = reads.stream(request.stream());
+        FakeStream stream = reads.stream(request.name().value());
         stream.add("application/json", request.body().getBytes());
         return Future.succeededFuture(stored(stream, 1, false, "live", true));
     }

@@ -186,11 +186,6 @@ final class FakeReads implements Reads {
         }
 
         @Override
-        public Future<ReadPage> next() {
-            return next(10, Long.MAX_VALUE);
-        }
-
-        @Override
         public Future<ReadPage> next(int eventsMax, long bytesMax) {
             int page = pages.incrementAndGet();
             RuntimeException fails = failure;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.ingest.AppendResult;
@@ -337,7 +338,7 @@ class HardeningIT {
         for (String target : List.of("/v1/streams/s/events", "/v1/streams/s/tail?n=2000")) {
             clients.add(edge.raw().send(EdgeFixture.head("GET " + target, "Accept: application/x-ndjson")));
         }
-        Thread.sleep(EdgeFixture.SHORT.stallMs() + 1_000);
+        Thread.sleep(OutputWatch.stallMs(EdgeFixture.SHORT.pongMs()) + 1_000);
         for (RawClient client : clients) {
             try (client) {
                 int got = client.in.readAllBytes().length;

@@ -44,7 +44,7 @@ class ProducerAppendsTest {
         for (long i = seq * count + 1; i <= (seq + 1) * count; i++) {
             events.add(NewEvent.json(Long.toString(i).getBytes(StandardCharsets.UTF_8)));
         }
-        return world.append(events, new ProducerRequest(new Producer(id, 0, seq), new BodyHash(3, seq)));
+        return world.append(events, new ProducerRequest(new Producer(id, 0, seq), new BodyHash(3, seq), ""));
     }
 
     private static Appends.Appended fresh(Future<Appends.Appended> append) {

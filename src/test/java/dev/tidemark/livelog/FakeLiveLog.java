@@ -411,7 +411,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         });
     }
 
-    @Override
+    /** The descriptions of all streams, by name. */
     public Future<Map<String, String>> registered() {
         return once(Command.REGISTERED, "registered", () -> {
             Map<String, String> all = new TreeMap<>();

@@ -249,7 +249,8 @@ class HungKeeperTest {
     }
 
     private static Future<ReadPage> last(Reads.Scan scan) {
-        return scan.next().compose(page -> page.end() ? Future.succeededFuture(page) : last(scan));
+        return scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                .compose(page -> page.end() ? Future.succeededFuture(page) : last(scan));
     }
 
     /** The last page. */

@@ -194,7 +194,7 @@ final class ReadSimulation {
         Position after = byTime ? Position.before(low.ms()) : low;
         Position through = !bounded ? Position.MAX : byTime ? Position.before(high.ms()) : high.previous();
         Reading reading = new Reading(after, through, limit, descending, tailNow());
-        RangeRead.start(source, pace, request).onComplete(started -> {
+        RangeRead.start(source, request).onComplete(started -> {
             if (failedByFault(started)) {
                 reading.ended = true;
                 return;

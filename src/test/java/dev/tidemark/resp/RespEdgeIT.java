@@ -66,14 +66,10 @@ class RespEdgeIT {
             case "scan" -> {
                 PositionRange range = (PositionRange) arguments[1];
                 Reads.Scan scan = new Reads.Scan() {
-                    @Override
-                    public Future<ReadPage> next() {
-                        return Future.succeededFuture(page(range));
-                    }
 
                     @Override
                     public Future<ReadPage> next(int eventsMax, long bytesMax) {
-                        return next();
+                        return Future.succeededFuture(page(range));
                     }
                 };
                 yield Future.succeededFuture(scan);

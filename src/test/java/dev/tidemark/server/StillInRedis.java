@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.stream.Streams;
@@ -91,10 +92,6 @@ final class StillInRedis {
 
     private Reads.Scan scan(StreamName name, PositionRange range) {
         return new Reads.Scan() {
-            @Override
-            public Future<ReadPage> next() {
-                return page(name, range);
-            }
 
             @Override
             public Future<ReadPage> next(int eventsMax, long bytesMax) {
@@ -115,21 +112,23 @@ final class StillInRedis {
 
     private static Future<ReadPage> next(
             Reads.Scan scan, boolean descending, long limit, Set<String> ids, List<Slice> kept) {
-        return scan.next().compose(page -> {
-            List<Slice> events = page.events().stream()
-                    .flatMap(slice -> one(slice).stream())
-                    .filter(event -> ids.contains(event.first().entryId()))
-                    .collect(Collectors.toList());
-            kept.addAll(descending ? 0 : kept.size(), events);
-            if (!page.end() && kept.size() < limit) {
-                return next(scan, descending, limit, ids, kept);
-            }
-            int count = (int) Math.min(limit, kept.size());
-            List<Slice> wanted = descending ? kept.subList(kept.size() - count, kept.size()) : kept.subList(0, count);
-            List<Gap> none = List.of();
-            Cursor cursor = page.cursor();
-            return Future.succeededFuture(new ReadPage(wanted, none, cursor, true, true, page.complete()));
-        });
+        return scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                .compose(page -> {
+                    List<Slice> events = page.events().stream()
+                            .flatMap(slice -> one(slice).stream())
+                            .filter(event -> ids.contains(event.first().entryId()))
+                            .collect(Collectors.toList());
+                    kept.addAll(descending ? 0 : kept.size(), events);
+                    if (!page.end() && kept.size() < limit) {
+                        return next(scan, descending, limit, ids, kept);
+                    }
+                    int count = (int) Math.min(limit, kept.size());
+                    List<Slice> wanted =
+                            descending ? kept.subList(kept.size() - count, kept.size()) : kept.subList(0, count);
+                    List<Gap> none = List.of();
+                    Cursor cursor = page.cursor();
+                    return Future.succeededFuture(new ReadPage(wanted, none, cursor, true, true, page.complete()));
+                });
     }
 
     private static List<Slice> one(Slice slice) {

@@ -135,7 +135,7 @@ final class StopMarkSimulation implements Simulation {
 
     /** The recovery on an empty disk and a new Redis. Only a mark that is believed brings a reservation. */
     private RecoveredState recover(boolean whole, boolean hadStreams) {
-        Reservation ofMark = new Reservation(copied + 1L, true, "then", 0, Map.of());
+        Reservation ofMark = new Reservation(copied + 1L, true, "then", 0, 0, Map.of());
         return RecoveredState.of(new Evidence(
                 whole ? new Evidence.Reserved(ofMark, ofMark.highMs(), false) : new Evidence.Reserved(null, 0, false),
                 Evidence.Acknowledged.NONE,

@@ -56,16 +56,6 @@ public final class ReservationFile {
             frontiers = Map.copyOf(frontiers);
         }
 
-        /** A reservation with nothing lost. */
-        public Reservation(
-                long highMs,
-                boolean clean,
-                @Nullable String redisRunId,
-                long stoppedMs,
-                Map<StreamId, Position> frontiers) {
-            this(highMs, clean, redisRunId, stoppedMs, 0, frontiers);
-        }
-
         /** True if what was acknowledged last may be missing in a Redis that was started under this run id. */
         public boolean doubts(String runId) {
             return !runId.equals(redisRunId) && !REPLICATED.equals(redisRunId);

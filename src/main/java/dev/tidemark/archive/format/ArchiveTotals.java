@@ -67,12 +67,6 @@ public final class ArchiveTotals {
         return counts;
     }
 
-    /** The highest ordinal of a stripe; 0 if there is none. */
-    public long lastOrdinal(int stripe) {
-        Counter counter = stripes.get(stripe);
-        return counter == null ? 0 : counter.now().lastOrdinal();
-    }
-
     /** Adds up a part of the counts over all stripes. */
     public long sum(ToLongFunction<StripeCount> part) {
         return stripes().values().stream().mapToLong(part).sum();

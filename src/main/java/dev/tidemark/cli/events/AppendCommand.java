@@ -2,7 +2,6 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
-import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.ContentType;
@@ -11,7 +10,6 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,14 +21,9 @@ import picocli.CommandLine.Parameters;
             "In a pipe, the program in front never fails because of this command, as long as the command waits for the server"
                     + " (--retry-for forever)."
         })
-public final class AppendCommand implements Runnable {
+public final class AppendCommand extends StreamCommand {
     /** Longest wait for an answer. The server always answers within ten seconds; the rest is for slow networks. */
     static final Duration ANSWER_WITHIN = Duration.ofSeconds(20);
-
-    private final Terminal terminal;
-
-    @Mixin
-    private ServerOptions server = new ServerOptions();
 
     @Option(names = "--envelopes", description = "A line is an envelope: {\"data\": …, \"time\": …, …}.")
     private boolean envelopes;
@@ -88,9 +81,6 @@ public final class AppendCommand implements Runnable {
             description = "Where --follow-file keeps its place (default: FILE.tidemark).")
     private @Nullable String state;
 
-    @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    private String stream = "";
-
     @Parameters(
             index = "1",
             arity = "0..1",
@@ -99,7 +89,7 @@ public final class AppendCommand implements Runnable {
     private String file = InputFile.STANDARD_INPUT;
 
     public AppendCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override

@@ -294,7 +294,7 @@ public final class AppendRun {
                     throw e;
                 }
                 noteOutage(e);
-                pause();
+                Terminal.pause(REFUSED_PAUSE_MS);
             }
         }
     }
@@ -344,15 +344,6 @@ public final class AppendRun {
             terminal.note(
                     CommandFailure.of(why, client.toString(), line -> line).message() + "; trying again"
                             + (retry.isForever() ? "" : " for " + retry.time().toSeconds() + "s"));
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(REFUSED_PAUSE_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.refused("interrupted");
         }
     }
 

@@ -3,6 +3,7 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import java.nio.charset.StandardCharsets;
 
@@ -47,7 +48,7 @@ enum EventForm {
             String shown = token != null
                     ? new String(token, StandardCharsets.UTF_8)
                     : ContentType.isText(event.contentType())
-                            ? quoted(event.text())
+                            ? JsonText.quote(event.text())
                             : "(" + event.payload().length + " bytes)";
             columns.append(shown.replaceAll("[\\x7f-\\x9f]", "?"));
             return columns.toString().getBytes(StandardCharsets.UTF_8);
@@ -57,16 +58,6 @@ enum EventForm {
     /** Description for the help of a command. */
     static final String HELP = "json (the event), data (its payload) or pretty (columns, with local time and its zone);"
             + " default: ${DEFAULT-VALUE}.";
-
-    /** Text that isn't all UTF-8, and so came as Base64, in the form of other text. */
-    private static String quoted(String text) {
-        StringBuilder json = new StringBuilder("\"");
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            json.append(c < 0x20 ? String.format("\\u%04x", (int) c) : c == '"' || c == '\\' ? "\\" + c : c);
-        }
-        return json.append('"').toString();
-    }
 
     abstract byte[] print(Event event);
 }

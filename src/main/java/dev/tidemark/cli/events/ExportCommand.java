@@ -2,10 +2,10 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
-import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,8 +21,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /**
  * {@code export STREAM}: prints all events as envelopes, with their ids, for {@code import}. Pages are read as JSON, because lines would have
@@ -35,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "Events of adopted streams have Redis's id in 'redis_id', and get new ids in an import.",
             "A line with 'gap' stands for events that are missing."
         })
-public final class ExportCommand implements Runnable {
+public final class ExportCommand extends StreamCommand {
     /** The most that the server gives at once. Large events end a page earlier. */
     private static final String PAGE_EVENTS = "10000";
 
@@ -45,20 +43,12 @@ public final class ExportCommand implements Runnable {
     private static final byte[] DATA = ",\"data\":".getBytes(StandardCharsets.US_ASCII);
     private static final List<String> KEPT = List.of("id", "time", "content_type", "text", "base64");
 
-    private final Terminal terminal;
-
-    @Mixin
-    private ServerOptions server = new ServerOptions();
-
-    @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    private String stream = "";
-
     private long printed;
     /** Highest id that was printed, of an event or as the end of a gap. */
     private String last = "";
 
     public ExportCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -93,8 +83,8 @@ public final class ExportCommand implements Runnable {
             query.put("after", after);
         }
         JsonFields page = get(client, query, name, "events");
-        List<byte[]> events = elements(page, "events");
-        Deque<byte[]> gaps = new ArrayDeque<>(elements(page, "gaps"));
+        List<byte[]> events = page.array("events");
+        Deque<byte[]> gaps = new ArrayDeque<>(page.array("gaps"));
         for (byte[] event : events) {
             while (!gaps.isEmpty() && isBefore(gaps.peek(), event)) {
                 printGap(gaps.remove());
@@ -144,11 +134,6 @@ public final class ExportCommand implements Runnable {
         }
     }
 
-    private static List<byte[]> elements(JsonFields page, String key) {
-        byte[] array = page.raw(key);
-        return array == null ? List.of() : JsonFields.elements(array);
-    }
-
     /** The envelope of an event, with the line's end. */
     static byte[] envelope(byte[] event) {
         JsonFields fields = JsonFields.of(event);
@@ -168,7 +153,7 @@ public final class ExportCommand implements Runnable {
             return line(members);
         }
         byte[] exact = payload(event);
-        if (exact.length == data.length && !hasLineBreak(exact)) {
+        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length)) {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
@@ -188,15 +173,6 @@ public final class ExportCommand implements Runnable {
 
     private static byte[] line(List<String> members) {
         return ("{" + String.join(",", members) + "}\n").getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static boolean hasLineBreak(byte[] json) {
-        for (byte b : json) {
-            if (b == '\n' || b == '\r') {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** The payload with all its white space: {@code data} is the last member of an event. */

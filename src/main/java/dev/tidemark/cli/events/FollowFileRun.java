@@ -103,7 +103,7 @@ final class FollowFileRun {
                         checkFormat();
                     }
                     if (!follower.step(requests, LINES_MAX, BYTES_MAX, System.nanoTime())) {
-                        pause();
+                        Terminal.pause(LOOK_EVERY_MS);
                     }
                 }
             });
@@ -162,15 +162,6 @@ final class FollowFileRun {
                 run.take(line, bytes);
             }
             run.sendLines();
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(LOOK_EVERY_MS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.refused("interrupted");
         }
     }
 }

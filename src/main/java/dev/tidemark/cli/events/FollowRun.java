@@ -47,7 +47,7 @@ final class FollowRun implements Subscriber {
             terminal.note("there is no stream '" + Problem.quote(stream) + "' yet; waiting for it");
         }
         while (missing) {
-            pause();
+            Terminal.pause(LOOK_EVERY_MS);
             missing = follow(stream, earliest);
         }
     }
@@ -62,15 +62,6 @@ final class FollowRun implements Subscriber {
                 return true;
             }
             throw failure(e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.refused("interrupted");
-        }
-    }
-
-    private static void pause() {
-        try {
-            Thread.sleep(LOOK_EVERY_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw CommandFailure.refused("interrupted");

@@ -64,7 +64,9 @@ class FollowState implements Closeable {
                     ? Progress.of(from)
                     : new Progress(
                             place(JsonFields.of(current)),
-                            objects(fields, "earlier").map(FollowState::place).toList(),
+                            fields.objects("earlier").stream()
+                                    .map(FollowState::place)
+                                    .toList(),
                             moreLines
                                     .limit(Math.max(0, fields.number("neighbours", 0)))
                                     .flatMap(FollowState::stranger)
@@ -113,13 +115,6 @@ class FollowState implements Closeable {
 
     private static String array(Stream<String> members) {
         return members.map(object -> "{" + object + "}").collect(Collectors.joining(",", "[", "]"));
-    }
-
-    private static Stream<JsonFields> objects(JsonFields fields, String key) {
-        byte[] array = fields.raw(key);
-        return array == null
-                ? Stream.empty()
-                : JsonFields.elements(array).stream().map(JsonFields::of);
     }
 
     private final Path path;

@@ -2,7 +2,6 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
-import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
@@ -10,7 +9,6 @@ import java.time.DateTimeException;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -22,11 +20,7 @@ import picocli.CommandLine.Parameters;
             "Events that the stream has already are passed over, so an import can be run again. All others must lie behind the"
                     + " stream's last event."
         })
-public final class ImportCommand implements Runnable {
-    private final Terminal terminal;
-
-    @Mixin
-    private ServerOptions server = new ServerOptions();
+public final class ImportCommand extends StreamCommand {
 
     @Option(
             names = "--by-time",
@@ -56,9 +50,6 @@ public final class ImportCommand implements Runnable {
     @Option(names = "--split", description = InputFile.SPLIT_HELP)
     private boolean split;
 
-    @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    private String stream = "";
-
     @Parameters(
             index = "1",
             arity = "0..1",
@@ -67,7 +58,7 @@ public final class ImportCommand implements Runnable {
     private String file = InputFile.STANDARD_INPUT;
 
     public ImportCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override

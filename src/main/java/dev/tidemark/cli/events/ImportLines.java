@@ -2,6 +2,7 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
+import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.chunk.ByteScan;
@@ -174,7 +175,7 @@ final class ImportLines implements LineStep {
         byte[] payload = event.payload();
         String members = "{\"id\":\"" + event.importId() + "\",\"time\":" + event.time() + ",";
         if (!event.type().equals(ContentType.JSON) || !isBareValue(payload)) {
-            members += "\"content_type\":" + quoted(event.type()) + ",\"base64\":\""
+            members += "\"content_type\":" + JsonText.quote(event.type()) + ",\"base64\":\""
                     + Base64.getEncoder().encodeToString(payload) + "\"}";
             return members.getBytes(StandardCharsets.UTF_8);
         }
@@ -183,11 +184,6 @@ final class ImportLines implements LineStep {
         line.writeBytes(payload);
         line.write('}');
         return line.toByteArray();
-    }
-
-    /** A content type as a JSON string. Types have only printable ASCII. */
-    private static String quoted(String type) {
-        return "\"" + type.replace("\\", "\\\\").replace("\"", "\\\"") + "\"";
     }
 
     /** True if a JSON payload keeps all its bytes as the {@code data} of an envelope on one line. */

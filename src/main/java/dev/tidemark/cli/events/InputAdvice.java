@@ -55,7 +55,8 @@ final class InputAdvice {
     /** Looks at a line that isn't left out. */
     void see(byte[] line) {
         if (lines++ == 0) {
-            startsWithArray = !rules.split() && OtherFormat.isJsonLine(line, line.length) && firstOf(line) == '[';
+            startsWithArray =
+                    !rules.split() && OtherFormat.isJsonLine(line, line.length) && JsonScanner.first(line) == '[';
         }
         int piece = Math.min(line.length, head.length - headLength);
         System.arraycopy(line, 0, head, headLength, piece);
@@ -104,7 +105,7 @@ final class InputAdvice {
             return null;
         }
         String format = format();
-        if (format != null || firstOf(head) == '{' || startsWithArray) {
+        if (format != null || JsonScanner.first(head) == '{' || startsWithArray) {
             return format;
         }
         return "one JSON value a line is needed; for lines of text, use --text";
@@ -135,11 +136,6 @@ final class InputAdvice {
         } catch (JsonFields.Malformed | Problem noTime) {
             return null;
         }
-    }
-
-    private static int firstOf(byte[] text) {
-        int start = new JsonScanner(text).space(0, text.length);
-        return start < text.length ? text[start] : -1;
     }
 
     private void note(String topic, @Nullable String text) {

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.input.BlockInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Takes in the output of the program in front while the server is slow or away. One thread fills the buffer, and one reads it as a stream.
  * When the buffer is full, nothing more is taken: the pipe fills, and the program in front waits.
  */
-final class InputBuffer extends InputStream {
+final class InputBuffer extends BlockInput {
     /** Thrown to the reading thread after {@link #stop}, when everything that was taken in is read. */
     static final class Stopped extends IOException {
         private static final long serialVersionUID = 1L;
@@ -19,7 +20,6 @@ final class InputBuffer extends InputStream {
     /** A buffer that has no room for this long counts as full. With a busy server, room comes much sooner. */
     private static final long FULL_MS = 1_000;
 
-    private final InputStream in;
     private final int bytesMax;
     private final Runnable onFull;
 
@@ -38,7 +38,7 @@ final class InputBuffer extends InputStream {
      * @param onFull called once, on the filling thread, when the buffer has been full for a second
      */
     InputBuffer(InputStream in, int bytesMax, Runnable onFull) {
-        this.in = in;
+        super(in);
         this.bytesMax = bytesMax;
         this.onFull = onFull;
         this.ring = new byte[Math.min(bytesMax, FIRST_BYTES)];
@@ -124,12 +124,6 @@ final class InputBuffer extends InputStream {
     }
 
     // ---- the reading thread's side
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
 
     @Override
     public synchronized int read(byte[] into, int at, int length) throws IOException {

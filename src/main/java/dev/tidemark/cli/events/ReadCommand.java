@@ -2,7 +2,6 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
-import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.Follow;
@@ -11,15 +10,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code read STREAM}: prints a range of a stream, from archive and live log alike. */
 @Command(name = "read", description = "Print a range of a stream, by default all of it.")
-public final class ReadCommand implements Runnable {
-    private final Terminal terminal;
-
-    @Mixin
-    private ServerOptions server = new ServerOptions();
+public final class ReadCommand extends StreamCommand {
 
     @Mixin
     private StartOptions start = new StartOptions();
@@ -44,11 +38,8 @@ public final class ReadCommand implements Runnable {
     @Option(names = "--output", paramLabel = "FORM", description = EventForm.HELP, defaultValue = "json")
     private EventForm output = EventForm.json;
 
-    @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    private String stream = "";
-
     public ReadCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
-import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.ReadRange;
@@ -13,21 +12,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code tail STREAM}: prints the newest events; with {@code -f} also those that come later. */
 @Command(name = "tail", description = "Print the newest events of a stream, oldest of them first.")
-public final class TailCommand implements Runnable {
+public final class TailCommand extends StreamCommand {
     /** Names of the views on the command line. */
     enum ViewName {
         live,
         sealed
     }
-
-    private final Terminal terminal;
-
-    @Mixin
-    private ServerOptions server = new ServerOptions();
 
     @Option(
             names = "-n",
@@ -52,11 +45,8 @@ public final class TailCommand implements Runnable {
     @Option(names = "--output", paramLabel = "FORM", description = EventForm.HELP, defaultValue = "json")
     private EventForm output = EventForm.json;
 
-    @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    private String stream = "";
-
     public TailCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override

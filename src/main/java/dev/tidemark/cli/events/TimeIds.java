@@ -98,7 +98,7 @@ final class TimeIds {
 
     /** A member by its name, or else by a path such as {@code meta.time}. */
     private static byte @Nullable [] member(byte @Nullable [] json, String name) {
-        if (json == null || json[new JsonScanner(json).space(0, json.length)] != '{') {
+        if (json == null || JsonScanner.first(json) != '{') {
             return null;
         }
         JsonFields fields = JsonFields.of(json);

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /** A stream that is made from another one, block by block. */
-abstract class BlockInput extends InputStream {
-    final InputStream in;
+public abstract class BlockInput extends InputStream {
+    protected final InputStream in;
 
-    BlockInput(InputStream in) {
+    protected BlockInput(InputStream in) {
         this.in = in;
     }
 

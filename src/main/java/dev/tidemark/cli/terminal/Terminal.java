@@ -191,4 +191,14 @@ public final class Terminal {
     public PrintStream err() {
         return err;
     }
+
+    /** Waits. An interrupt ends the command. */
+    public static void pause(long ms) {
+        try {
+            Thread.sleep(ms);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw CommandFailure.refused("interrupted");
+        }
+    }
 }

@@ -30,15 +30,6 @@ public final class TimeArgument {
 
     private TimeArgument() {}
 
-    /**
-     * The time that an option names, in Unix milliseconds.
-     *
-     * @throws CommandFailure if it isn't a time
-     */
-    public static long parseMs(String option, String text) {
-        return parseMs(option, text, ZonedDateTime.now(ZoneId.systemDefault()));
-    }
-
     static long parseMs(String option, String text, ZonedDateTime now) {
         try {
             if (NUMBER.matcher(text).matches()) {

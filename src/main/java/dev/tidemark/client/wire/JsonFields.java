@@ -91,6 +91,17 @@ public final class JsonFields {
         return values.containsKey(key);
     }
 
+    /** The elements of a member that is an array, as raw bytes; none if the member is missing. */
+    public List<byte[]> array(String key) {
+        byte[] array = values.get(key);
+        return array == null ? List.of() : elements(array);
+    }
+
+    /** The same for an array of objects. */
+    public List<JsonFields> objects(String key) {
+        return array(key).stream().map(JsonFields::of).toList();
+    }
+
     /** A member as text: a string is decoded, any other value stays as written. Null if the member is missing or {@code null}. */
     public @Nullable String text(String key) {
         byte[] raw = values.get(key);

@@ -17,7 +17,6 @@ public final class LineReader {
     private int scanned;
     private boolean ended;
     private long number;
-    private long bytesRead;
 
     /** @param lineBytesMax greatest length of a line; a longer one is an {@link IOException} */
     public LineReader(InputStream in, int lineBytesMax) {
@@ -47,11 +46,6 @@ public final class LineReader {
     /** Number of the line that {@link #next} gave last, from 1. */
     public long number() {
         return number;
-    }
-
-    /** Bytes taken from the stream so far. */
-    public long bytesRead() {
-        return bytesRead;
     }
 
     /** True if {@link #next} can answer without waiting for a sender that has paused. */
@@ -93,7 +87,6 @@ public final class LineReader {
             ended = true;
         } else {
             to += count;
-            bytesRead += count;
         }
     }
 }

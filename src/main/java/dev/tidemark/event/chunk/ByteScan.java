@@ -126,4 +126,18 @@ public final class ByteScan {
                 || (lead == 0xf4 && second > 0x8f);
         return overlongOrSurrogate ? 0 : length;
     }
+
+    /**
+     * Writes a code point as UTF-8, and returns the index behind it. The JDK's encoder isn't used, because it would silently turn a lone
+     * surrogate into '?'.
+     */
+    public static int putUtf8(int point, byte[] target, int start) {
+        int at = start;
+        int following = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+        target[at++] = (byte) ((following == 0 ? 0 : 0xff80 >> following) | (point >> (6 * following)));
+        for (int shift = 6 * (following - 1); shift >= 0; shift -= 6) {
+            target[at++] = (byte) (0x80 | ((point >> shift) & 0x3f));
+        }
+        return at;
+    }
 }

@@ -73,6 +73,22 @@ public final class JsonScanner {
         return b == ' ' || b == '\n' || b == '\r' || b == '\t';
     }
 
+    /** The first byte that isn't white space; -1 if there is none. */
+    public static int first(byte[] text) {
+        int start = new JsonScanner(text).space(0, text.length);
+        return start < text.length ? text[start] : -1;
+    }
+
+    /** True if the part is exactly one value. */
+    public boolean isOneValue(int from, int to) {
+        try {
+            exactlyOneValue(from, to);
+            return true;
+        } catch (MalformedBody e) {
+            return false;
+        }
+    }
+
     /** Passes one value that starts at {@code at}. */
     public int value(int at, int to) {
         return value(at, to, 0);
@@ -300,7 +316,7 @@ public final class JsonScanner {
                 at += 2;
             } else {
                 int point = codePoint(at, to - 1);
-                length = put(point, text, length);
+                length = ByteScan.putUtf8(point, text, length);
                 at += Character.isSupplementaryCodePoint(point) ? 12 : 6;
             }
         }
@@ -337,30 +353,5 @@ public final class JsonScanner {
             unit = (unit << 4) | Character.digit(bytes[i], 16);
         }
         return (char) unit;
-    }
-
-    /** Writes a code point as UTF-8, which is never longer than its escape. */
-    private static int put(int point, byte[] text, int start) {
-        int at = start;
-        if (point < 0x80) {
-            text[at++] = (byte) point;
-        } else if (point < 0x800) {
-            text[at++] = (byte) (0xc0 | point >> 6);
-            text[at++] = continuation(point);
-        } else if (point < 0x10000) {
-            text[at++] = (byte) (0xe0 | point >> 12);
-            text[at++] = continuation(point >> 6);
-            text[at++] = continuation(point);
-        } else {
-            text[at++] = (byte) (0xf0 | point >> 18);
-            text[at++] = continuation(point >> 12);
-            text[at++] = continuation(point >> 6);
-            text[at++] = continuation(point);
-        }
-        return at;
-    }
-
-    private static byte continuation(int bits) {
-        return (byte) (0x80 | (bits & 0x3f));
     }
 }

@@ -69,15 +69,9 @@ public final class OtherFormat {
     public static boolean isJsonLine(byte[] text, int length) {
         JsonScanner scanner = new JsonScanner(text);
         int start = scanner.space(0, length);
-        if (start == length || (text[start] != '{' && text[start] != '[')) {
-            return false;
-        }
-        try {
-            scanner.exactlyOneValue(start, ByteScan.lineFeed(text, start, length));
-            return true;
-        } catch (MalformedBody e) {
-            return false;
-        }
+        return start < length
+                && (text[start] == '{' || text[start] == '[')
+                && scanner.isOneValue(start, ByteScan.lineFeed(text, start, length));
     }
 
     /** True if a text is JSON that isn't laid out as one value a line: the first value spans lines, or shares its line with another. */

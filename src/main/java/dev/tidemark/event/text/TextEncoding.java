@@ -1,7 +1,6 @@
 package dev.tidemark.event.text;
 
 import dev.tidemark.event.chunk.ByteScan;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -131,7 +130,8 @@ public enum TextEncoding {
         if (this == UTF_8) {
             return Arrays.copyOfRange(bytes, from, to);
         }
-        ByteBuffer utf8 = ByteBuffer.allocate((to - from) / unitBytes * (unitBytes == 2 ? 3 : 4) + 1);
+        byte[] utf8 = new byte[(to - from) / unitBytes * (unitBytes == 2 ? 3 : 4) + 1];
+        int length = 0;
         int at = from;
         for (; at + unitBytes <= to; at += unitBytes) {
             int point = unit(bytes, at);
@@ -139,25 +139,16 @@ public enum TextEncoding {
                 at += 2;
                 point = Character.toCodePoint((char) point, (char) unit(bytes, at));
             }
-            write(point, utf8);
+            if (Character.isValidCodePoint(point)) {
+                length = ByteScan.putUtf8(point, utf8, length);
+            } else {
+                utf8[length++] = NO_CHARACTER;
+            }
         }
         if (at < to) {
-            utf8.put(NO_CHARACTER);
+            utf8[length++] = NO_CHARACTER;
         }
-        return Arrays.copyOf(utf8.array(), utf8.position());
-    }
-
-    /** The JDK's encoder isn't used, because it would silently turn a lone surrogate into '?'. */
-    private static void write(int point, ByteBuffer utf8) {
-        if (!Character.isValidCodePoint(point)) {
-            utf8.put(NO_CHARACTER);
-            return;
-        }
-        int following = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-        utf8.put((byte) ((following == 0 ? 0 : 0xff80 >> following) | (point >> (6 * following))));
-        for (int shift = 6 * (following - 1); shift >= 0; shift -= 6) {
-            utf8.put((byte) (0x80 | ((point >> shift) & 0x3f)));
-        }
+        return Arrays.copyOf(utf8, length);
     }
 
     private int without(char last, byte[] bytes, int from, int to) {

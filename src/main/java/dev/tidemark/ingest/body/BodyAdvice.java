@@ -22,7 +22,8 @@ public final class BodyAdvice {
             return "CSV isn't parsed: the body was stored as one event. Send one JSON object a row as application/x-ndjson.";
         }
         // Browsers call every string text/plain.
-        boolean mayBeJson = !typed || (ContentType.base(format.type()).equals("text/plain") && first(body) == '{');
+        boolean mayBeJson =
+                !typed || (ContentType.base(format.type()).equals("text/plain") && JsonScanner.first(body) == '{');
         return mayBeJson && (OtherFormat.isJsonLine(body, body.length) || isJsonWithoutLines(body))
                 ? "The body looks like JSON, but was stored as one event of " + format.type()
                         + ". Send 'Content-Type: application/json', or 'application/x-ndjson' for one event a line."
@@ -59,11 +60,6 @@ public final class BodyAdvice {
     }
 
     private static boolean isArray(BodyFormat format, byte[] body) {
-        return format.form() != BodyFormat.Form.RAW && !format.split() && first(body) == '[';
-    }
-
-    private static int first(byte[] body) {
-        int start = new JsonScanner(body).space(0, body.length);
-        return start < body.length ? body[start] : -1;
+        return format.form() != BodyFormat.Form.RAW && !format.split() && JsonScanner.first(body) == '[';
     }
 }

@@ -4,7 +4,6 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonScanner;
-import dev.tidemark.event.json.MalformedBody;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -108,7 +107,9 @@ public final class CloudEvent {
         JsonObject members = new JsonObject(new LinkedHashMap<>(attributes));
         // Without a type, the specification takes data for JSON.
         boolean isJson = data.length > 0
-                && (attributes.containsKey("datacontenttype") ? ContentType.isJson(type) : isJson(data));
+                && (attributes.containsKey("datacontenttype")
+                        ? ContentType.isJson(type)
+                        : new JsonScanner(data).isOneValue(0, data.length));
         if (!isJson && data.length > 0) {
             if (ContentType.isText(type) && ByteScan.isUtf8(data, 0, data.length)) {
                 members.put("data", new String(data, StandardCharsets.UTF_8));
@@ -124,15 +125,6 @@ public final class CloudEvent {
         }
         json.write('}');
         return json.toByteArray();
-    }
-
-    private static boolean isJson(byte[] data) {
-        try {
-            new JsonScanner(data).exactlyOneValue(0, data.length);
-            return true;
-        } catch (MalformedBody e) {
-            return false;
-        }
     }
 
     private static Problem refused(String detail) {

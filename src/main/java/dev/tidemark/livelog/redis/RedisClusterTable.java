@@ -12,7 +12,6 @@ import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -54,10 +53,11 @@ public final class RedisClusterTable implements ClusterTable {
         return send(Scripts.eval(Scripts.CLUSTER_BEAT, nodes, shards).arg(node).arg(line == null ? "" : line))
                 .map(answer -> {
                     Map<Integer, Owner> owners = new TreeMap<>();
-                    pairs(answer.get(1)).forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
+                    RedisLiveLog.pairs(answer.get(1))
+                            .forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
                     Response time = answer.get(2);
                     return new Rows(
-                            pairs(answer.get(0)),
+                            RedisLiveLog.pairs(answer.get(0)),
                             owners,
                             time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
                 });
@@ -120,14 +120,6 @@ public final class RedisClusterTable implements ClusterTable {
             link.onSuccess(RedisLink::close).onComplete(ended -> done.complete());
         });
         return done.future();
-    }
-
-    private static Map<String, String> pairs(Response hash) {
-        Map<String, String> pairs = new HashMap<>();
-        for (int i = 0; i + 1 < hash.size(); i += 2) {
-            pairs.put(hash.get(i).toString(), hash.get(i + 1).toString());
-        }
-        return pairs;
     }
 
     private static Owner owner(String row) {

@@ -48,32 +48,6 @@ public record RedisFacts(
         warnings = List.copyOf(warnings);
     }
 
-    /** The facts of Redis itself, as against a compatible product. */
-    public RedisFacts(
-            String version,
-            String runId,
-            boolean aof,
-            String appendfsync,
-            String policy,
-            long maxmemory,
-            long usedMemory,
-            boolean promoted,
-            boolean cluster,
-            List<String> warnings) {
-        this(
-                "Redis " + version,
-                version,
-                runId,
-                aof,
-                appendfsync,
-                policy,
-                maxmemory,
-                usedMemory,
-                promoted,
-                cluster,
-                warnings);
-    }
-
     /** The same with one more warning. */
     public RedisFacts with(String warning) {
         List<String> more = new ArrayList<>(warnings);

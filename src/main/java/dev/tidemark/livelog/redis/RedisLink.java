@@ -71,15 +71,14 @@ public final class RedisLink {
 
     private RedisLink(
             ContextInternal context,
-            Redis client,
-            RedisConnection connection,
+            OwnConnection own,
             RedisSettings settings,
             long timeoutMs,
             Clock clock,
             Runnable onClosed) {
         this.context = context;
-        this.client = client;
-        this.connection = connection;
+        this.client = own.client();
+        this.connection = own.connection();
         this.settings = settings;
         this.timeoutMs = timeoutMs;
         this.clock = clock;
@@ -113,33 +112,18 @@ public final class RedisLink {
         if (!context.isEventLoopContext()) {
             return context.failedFuture(new IllegalStateException("a connection to Redis belongs to an event loop"));
         }
+        ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
+        Function<RedisSettings, Future<RedisLink>> open =
+                there -> OwnConnection.open(context, there, timeoutMs, protocol)
+                        .map(own -> new RedisLink(context, own, there, timeoutMs, clock, onClosed))
+                        .map(link -> link.listen(pushes));
         PrimaryLookup lookup = settings.address().lookup();
         return lookup == null
-                ? connect(context, settings, timeoutMs, clock, onClosed, pushes)
+                ? open.apply(settings)
                 : lookup.locate(vertx, settings)
-                        .compose(primary ->
-                                connect(context, settings.withAddress(primary), timeoutMs, clock, onClosed, pushes))
+                        .map(settings::withAddress)
+                        .compose(open)
                         .compose(PrimaryLookup::confirm);
-    }
-
-    private static Future<RedisLink> connect(
-            ContextInternal context,
-            RedisSettings settings,
-            long timeoutMs,
-            Clock clock,
-            Runnable onClosed,
-            @Nullable Handler<Response> pushes) {
-        ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
-        return OwnConnection.open(context, settings, timeoutMs, protocol).map(own -> {
-            boolean unused = JoinedWrites.on(own.connection());
-            RedisLink link =
-                    new RedisLink(context, own.client(), own.connection(), settings, timeoutMs, clock, onClosed);
-            link.listen();
-            if (pushes != null) {
-                link.hear(pushes);
-            }
-            return link;
-        });
     }
 
     /** Calls {@code command} with a connection of its own, on any event loop. The answer comes on the caller's context. */
@@ -193,10 +177,15 @@ public final class RedisLink {
         return named;
     }
 
-    private void listen() {
+    private RedisLink listen(@Nullable Handler<Response> pushes) {
+        boolean unused = JoinedWrites.on(connection);
         connection.endHandler(none -> lost("Redis closed it"));
         connection.exceptionHandler(cause -> lost(String.valueOf(cause.getMessage())));
         pings = context.setPeriodic(settings.silenceMsMax(timeoutMs) / 3, id -> ping());
+        if (pushes != null) {
+            hear(pushes);
+        }
+        return this;
     }
 
     /** Asks Redis something on an idle connection now and then, because the client closes a connection on which nothing comes in. */

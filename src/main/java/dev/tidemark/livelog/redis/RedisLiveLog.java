@@ -283,7 +283,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(requests);
     }
 
-    @Override
+    /** The descriptions of all streams, by name. */
     public Future<Map<String, String>> registered() {
         return fields(keys.streams());
     }

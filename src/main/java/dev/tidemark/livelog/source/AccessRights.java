@@ -8,9 +8,8 @@ import java.util.regex.Pattern;
  *
  * @param user name of the user
  * @param version Redis's version; empty if it isn't known
- * @param selects true if the source isn't database 0
  */
-record AccessRights(String user, String version, boolean selects) {
+record AccessRights(String user, String version) {
     private static final String READ = " +hello +ping +multi +exec +xinfo +xrange +xrevrange +client|tracking";
     private static final String TRIM =
             " +xpending +xtrim +eval +evalsha +script|load +xgroup|create +xgroup|setid +xgroup|destroy";

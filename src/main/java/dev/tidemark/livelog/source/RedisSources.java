@@ -59,13 +59,11 @@ public final class RedisSources implements SourceLink.Connector {
         String user = settings.address().user() == null
                 ? "default"
                 : settings.address().user();
-        boolean selects = settings.address().database() != 0;
         return RedisLink.connect(vertx, settings, SILENCE_MS, clock, () -> both.broke(settings.address()), both::tell)
-                .recover(error ->
-                        Future.failedFuture(new AccessRights(user, "", selects).explained(error, "KEY", Use.READ)))
+                .recover(error -> Future.failedFuture(new AccessRights(user, "").explained(error, "KEY", Use.READ)))
                 .onSuccess(both.links::add)
                 .compose(link -> greet(link).compose(hello -> {
-                    AccessRights rights = new AccessRights(user, version(hello), selects);
+                    AccessRights rights = new AccessRights(user, version(hello));
                     return track(link, prefixes, hello, rights)
                             .compose(untracked -> warnings(link)
                                     .map(warnings -> new RedisSource.Connection(link, rights, untracked, warnings)));

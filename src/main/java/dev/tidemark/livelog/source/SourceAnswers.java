@@ -63,11 +63,7 @@ final class SourceAnswers {
         List<SourceKey.Group> groups = new ArrayList<>(answer.size());
         for (int i = 0; i < answer.size(); i++) {
             Response group = list(answer.get(i));
-            groups.add(new SourceKey.Group(
-                    group.get("name").toString(),
-                    number(group, "consumers"),
-                    number(group, "pending"),
-                    position(group.get("last-delivered-id"))));
+            groups.add(new SourceKey.Group(group.get("name").toString(), position(group.get("last-delivered-id"))));
         }
         return groups;
     }

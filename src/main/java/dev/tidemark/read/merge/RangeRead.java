@@ -5,7 +5,6 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -21,7 +20,6 @@ import java.util.List;
  */
 public final class RangeRead implements Reads.Scan {
     private final StreamSource source;
-    private final ReadPace pace;
     private final PagedRead read;
     /** Greatest position that a cursor of this read may have. */
     private final Position cursorMax;
@@ -36,14 +34,12 @@ public final class RangeRead implements Reads.Scan {
 
     private RangeRead(
             StreamSource source,
-            ReadPace pace,
             PagedRead read,
             Position cursorMax,
             ReadRequest request,
             boolean empty,
             boolean known) {
         this.source = source;
-        this.pace = pace;
         this.read = read;
         this.cursorMax = cursorMax;
         limit = request.limit();
@@ -55,44 +51,44 @@ public final class RangeRead implements Reads.Scan {
     /**
      * Starts a read. Fails if the start is ahead of the stream, or if events after it were removed and the request doesn't go on over gaps.
      */
-    public static Future<Reads.Scan> start(StreamSource source, ReadPace pace, ReadRequest request) {
+    public static Future<Reads.Scan> start(StreamSource source, ReadRequest request) {
         ReadRange range;
         try {
             range = ReadRange.of(request, source.stream().id().generation());
         } catch (Problem wrong) {
             return Future.failedFuture(wrong);
         }
-        return start(source, pace, request, range);
+        return start(source, request, range);
     }
 
     /** Starts a read of final events that refuses nothing. */
-    public static Future<Reads.Scan> start(StreamSource source, ReadPace pace, PositionRange range) {
+    public static Future<Reads.Scan> start(StreamSource source, PositionRange range) {
         boolean earliest = range.after().equals(Position.ZERO);
         ReadRange.Start start = earliest ? ReadRange.Start.EARLIEST : ReadRange.Start.TIME;
         ReadRequest request =
                 new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
-        return start(source, pace, request, new ReadRange(ReaderPlace.at(range.after()), range.through(), start));
+        return start(source, request, new ReadRange(ReaderPlace.at(range.after()), range.through(), start));
     }
 
-    private static Future<Reads.Scan> start(StreamSource source, ReadPace pace, ReadRequest request, ReadRange range) {
+    private static Future<Reads.Scan> start(StreamSource source, ReadRequest request, ReadRange range) {
         if (range.isEmpty()) {
-            return Future.succeededFuture(of(source, source.snapshot(), pace, request, range));
+            return Future.succeededFuture(of(source, source.snapshot(), request, range));
         }
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
             if (opened && !snapshot.isOpen()) {
-                return start(source, pace, request, range);
+                return start(source, request, range);
             }
             Future<Void> reached = range.start() == ReadRange.Start.CURSOR && opened
                     ? checkReached(source, snapshot, range.after())
                     : Future.succeededFuture();
-            return reached.compose(v -> scan(source, snapshot, pace, request, range));
+            return reached.compose(v -> scan(source, snapshot, request, range));
         });
     }
 
     private static Future<Reads.Scan> scan(
-            StreamSource source, StreamSnapshot snapshot, ReadPace pace, ReadRequest request, ReadRange range) {
-        Reads.Scan scan = of(source, snapshot, pace, request, range);
+            StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
+        Reads.Scan scan = of(source, snapshot, request, range);
         boolean minds = range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
         List<Gap> removed = minds ? source.removed(range.after(), range.through()) : List.of();
         return removed.isEmpty()
@@ -126,8 +122,7 @@ public final class RangeRead implements Reads.Scan {
                 .with("cursor", source.cursor(snapshot.tail()).toString());
     }
 
-    private static RangeRead of(
-            StreamSource source, StreamSnapshot snapshot, ReadPace pace, ReadRequest request, ReadRange range) {
+    private static RangeRead of(StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
         boolean byTimes = request.fromMs() != null || request.toMs() != null;
         if (byTimes && !snapshot.tail().equals(Position.ZERO) && !hasTimes(source, snapshot)) {
             throw Problem.badParameter(
@@ -170,7 +165,7 @@ public final class RangeRead implements Reads.Scan {
         if (through.isBefore(finalEnd)) {
             read = OverhangingLosses.around(source, read, through, request.descending());
         }
-        return new RangeRead(source, pace, read, cursorMax, request, range.isEmpty(), known);
+        return new RangeRead(source, read, cursorMax, request, range.isEmpty(), known);
     }
 
     /** False if the ids of an adopted stream are no times. */
@@ -183,11 +178,6 @@ public final class RangeRead implements Reads.Scan {
                 .filter(slice ->
                         slice.first().isAfter(range.after()) && !slice.first().isAfter(range.through()))
                 .toList();
-    }
-
-    @Override
-    public Future<ReadPage> next() {
-        return next(pace.pageEvents(), pace.pageBytes());
     }
 
     @Override

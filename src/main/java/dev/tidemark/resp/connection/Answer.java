@@ -1,6 +1,5 @@
 package dev.tidemark.resp.connection;
 
-import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
@@ -121,13 +120,6 @@ public final class Answer {
             step.run();
         } catch (RuntimeException e) {
             whole.tryFail(e);
-        }
-    }
-
-    /** Refuses the request if it has another number of words. */
-    public void mustHave(int words) {
-        if (request.count() != words) {
-            throw ErrorReply.syntax();
         }
     }
 }

@@ -106,10 +106,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("auth.jwt.scope_prefix", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
 
     /** URL of the Redis to use; {@code none} for our own child process in the data directory. */
-    public static final ConfigurationKey<String> REDIS_URL = key(
-            "redis.url",
-            new ValueForm<>("none, or a URL that starts with " + REDIS_SCHEMES, ConfigurationKey::redisUrl),
-            "none");
+    public static final ConfigurationKey<String> REDIS_URL = key("redis.url", ConfigurationKey::redisUrl, "none");
     /** Number of replicas that must have an event before it is acknowledged; -1 stands for {@code auto}. */
     public static final ConfigurationKey<Integer> REDIS_REPLICAS =
             key("redis.replicas", ValueForm.countOrAuto(0, 10, -1), "auto");
@@ -139,12 +136,8 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("redis.command_timeout", ValueForm.duration("50ms", "5m"), "5s");
 
     /** Redis servers that streams are adopted from, each as {@code name=url}. In a file, they stand below each other as {@code name: url}. */
-    public static final ConfigurationKey<List<String>> ADOPT_SOURCES = key(
-            "adopt.sources",
-            new ValueForm<>(
-                    "names with the URL of a Redis each, such as shop: redis://10.0.0.5:6379/0",
-                    ConfigurationKey::sources),
-            "");
+    public static final ConfigurationKey<List<String>> ADOPT_SOURCES =
+            key("adopt.sources", ConfigurationKey::sources, "");
     /** Keys that are adopted as soon as they are there, each as {@code source=…;match=…}. */
     public static final ConfigurationKey<List<String>> ADOPT_RULES = key(
             "adopt.rules",
@@ -212,8 +205,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("shutdown_timeout", ValueForm.duration("100ms", "1h"), "30s");
 
     /** Address of an object store that gets a copy of the archive; {@code none} for none. */
-    public static final ConfigurationKey<String> TIER_URL =
-            key("tier.url", new ValueForm<>("none, " + StoreUrl.FORM, ConfigurationKey::storeUrl), "none");
+    public static final ConfigurationKey<String> TIER_URL = key("tier.url", ConfigurationKey::storeUrl, "none");
     /** Longest time until an archived event is in the tier. */
     public static final ConfigurationKey<Long> TIER_MAX_LAG =
             key("tier.max_lag", ValueForm.duration("1s", "24h"), "5m");
@@ -287,8 +279,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     static {
         for (Setting setting : Setting.values()) {
             String written = String.valueOf(setting.format(setting.defaultValue()));
-            ValueForm<Long> form = new ValueForm<>("as for a stream", setting::read);
-            STREAM_DEFAULTS.put(setting, key("streams.defaults." + setting.key(), form, written));
+            STREAM_DEFAULTS.put(setting, key("streams.defaults." + setting.key(), setting::read, written));
         }
     }
 
@@ -356,7 +347,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
      * @throws IllegalArgumentException saying what is wrong and what is allowed, without the key's name
      */
     T parse(String text) {
-        return form.reader().apply(text);
+        return form.read(text);
     }
 
     @Override

@@ -71,7 +71,7 @@ public final class PathText {
         return Path.of(home, rest);
     }
 
-    private static IllegalArgumentException wrong(String text, String what) {
+    static IllegalArgumentException wrong(String text, String what) {
         return new IllegalArgumentException("'" + Problem.quote(text) + "' " + what);
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.server.config;
 
-import dev.tidemark.event.id.Problem;
+import static dev.tidemark.server.config.PathText.wrong;
+
 import dev.tidemark.event.settings.Units;
 import java.math.BigDecimal;
 import java.net.URI;
@@ -8,20 +9,21 @@ import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
  * The form in which a key's values are written, and the values that are allowed.
  *
- * @param allowed the allowed values in words, for errors and documentation
- * @param reader reads a value; throws {@link IllegalArgumentException} saying what is wrong and what is allowed
  * @param <T> type of the value
  */
-record ValueForm<T>(String allowed, Function<String, T> reader) {
+@FunctionalInterface
+interface ValueForm<T> {
     /** Greatest share of a whole, because its other uses need the rest. */
-    private static final int SHARE_PERCENT_MAX = 75;
+    int SHARE_PERCENT_MAX = 75;
+
+    /** Reads a value; throws {@link IllegalArgumentException} saying what is wrong and what is allowed. */
+    T read(String text);
 
     /** A whole number. */
     static ValueForm<Integer> count(int min, int max) {
@@ -29,29 +31,25 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
     }
 
     private static ValueForm<Integer> count(int min, int max, String allowed) {
-        return new ValueForm<>(
-                allowed, text -> (int) inRange(text, digits(text, "", "a whole number", allowed), min, max, allowed));
+        return text -> (int) inRange(text, digits(text, "", "a whole number", allowed), min, max, allowed);
     }
 
     /** A whole number, or {@code auto} for one that fits the machine. */
     static ValueForm<Integer> countOrAuto(int min, int max, int auto) {
         ValueForm<Integer> count = count(min, max, "auto, or a whole number from " + min + " to " + max);
-        return new ValueForm<>(count.allowed, text -> text.equals("auto") ? (Integer) auto : count.reader.apply(text));
+        return text -> text.equals("auto") ? (Integer) auto : count.read(text);
     }
 
     /** A whole number, or {@code none} for no limit. */
     static ValueForm<Integer> countOrNone(int min, int max) {
         ValueForm<Integer> count = count(min, max, "none, or a whole number from " + min + " to " + max);
-        return new ValueForm<>(
-                count.allowed, text -> text.equals("none") ? (Integer) Integer.MAX_VALUE : count.reader.apply(text));
+        return text -> text.equals("none") ? (Integer) Integer.MAX_VALUE : count.read(text);
     }
 
     /** A TCP port, or {@code none} for none. */
     static ValueForm<OptionalInt> portOrNone() {
         ValueForm<Integer> port = count(0, 65_535, "none, or a whole number from 0 to 65535");
-        return new ValueForm<>(
-                port.allowed,
-                text -> text.equals("none") ? OptionalInt.empty() : OptionalInt.of(port.reader.apply(text)));
+        return text -> text.equals("none") ? OptionalInt.empty() : OptionalInt.of(port.read(text));
     }
 
     /** A size, or {@code none} for no limit. */
@@ -60,9 +58,7 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
     }
 
     private static ValueForm<Long> orNone(ValueForm<Long> form) {
-        return new ValueForm<>(
-                "none, or " + form.allowed,
-                text -> text.equals("none") ? (Long) Long.MAX_VALUE : form.reader.apply(text));
+        return text -> text.equals("none") ? (Long) Long.MAX_VALUE : form.read(text);
     }
 
     /** A duration; the value is in milliseconds. */
@@ -84,29 +80,26 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
         long least = parser.applyAsLong(min);
         long greatest = parser.applyAsLong(max);
         String allowed = min + " to " + max;
-        return new ValueForm<>(allowed, text -> inRange(text, parser.applyAsLong(text), least, greatest, allowed));
+        return text -> inRange(text, parser.applyAsLong(text), least, greatest, allowed);
     }
 
     /** A duration, which may be negative; the value is in milliseconds. */
     static ValueForm<Long> offset() {
         ValueForm<Long> size = duration("0ms", "36500d");
-        return new ValueForm<>(
-                "a duration up to 36500d, with - before it or not, such as -3h",
-                text -> text.startsWith("-") ? -size.reader.apply(text.substring(1)) : size.reader.apply(text));
+        return text -> text.startsWith("-") ? -size.read(text.substring(1)) : size.read(text);
     }
 
     /** A speed, as a multiple of the normal one. */
     static ValueForm<BigDecimal> rate() {
         ValueForm<String> number =
                 text("(\\d{1,5}(\\.\\d{1,6})?|100000)", "a number from 0 to 100000, such as 1 or 0.5");
-        return new ValueForm<>(number.allowed, number.reader.andThen(BigDecimal::new));
+        return text -> new BigDecimal(number.read(text));
     }
 
     /** A percentage from {@code min} to {@code max}; the value is the number. */
     static ValueForm<Integer> percentage(int min, int max) {
         String allowed = min + "% to " + max + "%";
-        return new ValueForm<>(
-                allowed, text -> (int) inRange(text, digits(text, "%", "a percentage", allowed), min, max, allowed));
+        return text -> (int) inRange(text, digits(text, "%", "a percentage", allowed), min, max, allowed);
     }
 
     /** A share of {@code whole} bytes, written as a percentage or as a size; the value is in bytes. */
@@ -115,81 +108,79 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
         long maxBytes = whole / 100 * SHARE_PERCENT_MAX;
         String allowed = "1% to " + SHARE_PERCENT_MAX + "% of " + name + " (" + (whole >> 20) + "MiB), or a size from "
                 + min + " up to that";
-        return new ValueForm<>(allowed, text -> {
+        return text -> {
             if (text.endsWith("%")) {
                 long percent = digits(text, "%", "a percentage", allowed);
                 return whole / 100 * inRange(text, percent, 1, SHARE_PERCENT_MAX, allowed);
             }
             return inRange(text, Units.parseSizeBytes(text), minBytes, maxBytes, allowed);
-        });
+        };
     }
 
     /** {@code true} or {@code false}. */
     static ValueForm<Boolean> flag() {
         ValueForm<String> words = choice("true", "false");
-        return new ValueForm<>("true or false", words.reader.andThen(Boolean::valueOf));
+        return text -> Boolean.valueOf(words.read(text));
     }
 
     /** One of the given words. */
     static ValueForm<String> choice(String... words) {
         String allowed = String.join(", ", words);
-        return new ValueForm<>(allowed, text -> {
+        return text -> {
             if (!List.of(words).contains(text)) {
                 throw wrong(text, "isn't one of " + allowed);
             }
             return text;
-        });
+        };
     }
 
     /** Text that matches a regular expression. */
     static ValueForm<String> text(String pattern, String allowed) {
-        return new ValueForm<>(allowed, text -> {
+        return text -> {
             if (!text.matches(pattern)) {
                 throw wrong(text, "isn't allowed; allowed is " + allowed);
             }
             return text;
-        });
+        };
     }
 
     /** A text that no message repeats. */
     static ValueForm<String> secret() {
         String allowed = "none, or 32 to 256 ASCII characters without blanks";
-        return new ValueForm<>(allowed, text -> {
+        return text -> {
             if (!text.matches("none|[!-~]{32,256}")) {
                 throw new IllegalArgumentException("this value isn't allowed; allowed is " + allowed);
             }
             return text;
-        });
+        };
     }
 
     /** Words that match a regular expression, as a list or separated by commas. */
     static ValueForm<List<String>> list(String pattern, String allowed) {
         ValueForm<String> word = text(pattern, allowed);
-        return new ValueForm<>(
-                "a list of: " + allowed,
-                text -> text.isBlank()
-                        ? List.of()
-                        : Stream.of(text.split(",", -1))
-                                .map(part -> word.reader.apply(part.strip()))
-                                .toList());
+        return text -> text.isBlank()
+                ? List.of()
+                : Stream.of(text.split(",", -1))
+                        .map(part -> word.read(part.strip()))
+                        .toList();
     }
 
     /** A path of the file system. */
     static ValueForm<Path> path() {
-        return new ValueForm<>("a path", text -> {
+        return text -> {
             if (text.isBlank()) {
                 throw wrong(text, "isn't a path");
             }
             return PathText.parse(text);
-        });
+        };
     }
 
     /** A path, or the URL of something to download. Errors never quote a URL, because it may hold a secret. */
     static ValueForm<String> pathOrUrl() {
         String allowed = "a path, or https://HOST/PATH or http://HOST/PATH without user and password";
-        return new ValueForm<>(allowed, text -> {
+        return text -> {
             if (!isUrl(text)) {
-                return path().reader.apply(text).toString();
+                return path().read(text).toString();
             }
             try {
                 URI url = new URI(text);
@@ -200,7 +191,7 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
                 // The message below says what is allowed.
             }
             throw new IllegalArgumentException("this URL can't be used; allowed is " + allowed);
-        });
+        };
     }
 
     static boolean isUrl(String text) {
@@ -220,9 +211,5 @@ record ValueForm<T>(String allowed, Function<String, T> reader) {
             throw wrong(text, "is out of range; allowed is " + allowed);
         }
         return value;
-    }
-
-    private static IllegalArgumentException wrong(String text, String what) {
-        return new IllegalArgumentException("'" + Problem.quote(text) + "' " + what);
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +79,7 @@ class TimeArgumentTest {
     @Test
     void aPrintedTimeCanBeGivenAgain() {
         long ms = 1_764_440_000_123L;
-        assertEquals(ms, TimeArgument.parseMs("--from", TimeArgument.print(ms)));
+        assertEquals(
+                ms, TimeArgument.parseMs("--from", TimeArgument.print(ms), ZonedDateTime.now(ZoneId.systemDefault())));
     }
 }

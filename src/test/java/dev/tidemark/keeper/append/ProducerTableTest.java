@@ -69,7 +69,7 @@ class ProducerTableTest {
     private Try tried(Producer producer, String body) {
         Promise<Appends.Appended> promise = Promise.promise();
         NewEvent event = NewEvent.json(body.getBytes(StandardCharsets.UTF_8));
-        ProducerRequest request = new ProducerRequest(producer, new BodyHash(7, body.hashCode()));
+        ProducerRequest request = new ProducerRequest(producer, new BodyHash(7, body.hashCode()), "");
         return new Try(new PendingAppend(List.of(event), request, null, 0, promise), promise.future());
     }
 

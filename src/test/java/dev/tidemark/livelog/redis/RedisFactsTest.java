@@ -53,6 +53,7 @@ final class RedisFactsTest {
         assertNull(refusal(facts, false, false));
         assertEquals(
                 new RedisFacts(
+                        "Redis 7.0.15",
                         "7.0.15",
                         "abc123",
                         true,

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AccessRightsTest {
-    private final AccessRights rights = new AccessRights("tidemark", "8.8.0", false);
+    private final AccessRights rights = new AccessRights("tidemark", "8.8.0");
 
     private Throwable explained(Throwable error) {
         return rights.explained(error, "orders", AccessRights.Use.TRIM);

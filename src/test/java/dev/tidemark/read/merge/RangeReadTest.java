@@ -14,6 +14,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -340,7 +341,8 @@ class RangeReadTest {
     void anArchiveThatCanNotBeReadIsAProblemNotAnEmptyPage() {
         world.spread();
         world.archiveAway = true;
-        Future<ReadPage> page = scan(everything()).result().next();
+        Future<ReadPage> page =
+                scan(everything()).result().next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes());
         assertEquals(
                 Problem.Kind.UNAVAILABLE,
                 assertInstanceOf(Problem.class, page.cause()).kind());
@@ -420,7 +422,11 @@ class RangeReadTest {
         world.delete();
         assertEquals(
                 Problem.Kind.NOT_FOUND,
-                assertInstanceOf(Problem.class, scan.next().cause()).kind());
+                assertInstanceOf(
+                                Problem.class,
+                                scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                                        .cause())
+                        .kind());
         assertEquals(Problem.Kind.NOT_FOUND, refused(everything()).kind());
     }
 
@@ -502,7 +508,10 @@ class RangeReadTest {
         assertEquals("application/octet-stream", ContentType.normalize(event.type()));
         world.appendAsItIs(event);
         for (int place = 0; place < 3; place++) {
-            ReadPage page = scan(everything()).result().next().result();
+            ReadPage page = scan(everything())
+                    .result()
+                    .next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                    .result();
             assertEquals(
                     List.of(bytes[0], bytes[1], bytes[2], bytes[3]),
                     boxed(page.events().get(0).chunk().payload(0)));

@@ -48,8 +48,8 @@ class RecoveredStateIT {
     }
 
     private RecoveredState find(Position archived, String redisRunId) {
-        RedisFacts redis =
-                new RedisFacts("7.0.15", redisRunId, true, "always", "noeviction", 0, 0, false, false, List.of());
+        RedisFacts redis = new RedisFacts(
+                "Redis 7.0.15", "7.0.15", redisRunId, true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
             return recover(data, acknowledged, archived, redis);
@@ -111,7 +111,7 @@ class RecoveredStateIT {
     void anArchiveAheadOfTheReservationProvesItEvenAfterTheMachineWasRestarted() throws IOException {
         restartMachine();
         assertDoubt(find(new Position(HIGH_MS, 0), "now"));
-        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, Map.of()));
+        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, Map.of()));
         assertDoubt(find(new Position(HIGH_MS, 0), "now"));
     }
 
@@ -128,7 +128,8 @@ class RecoveredStateIT {
         String text = Files.readString(root.resolve("reservation"));
         Files.delete(root.resolve("acknowledged"));
         Files.delete(root.resolve("reservation"));
-        RedisFacts redis = new RedisFacts("7.0.15", "now", true, "always", "noeviction", 0, 0, false, false, List.of());
+        RedisFacts redis = new RedisFacts(
+                "Redis 7.0.15", "7.0.15", "now", true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged()) {
             data.reservation().restore(text);
@@ -144,7 +145,7 @@ class RecoveredStateIT {
         assertFalse(found.lastIsKnown());
 
         Files.delete(root.resolve("acknowledged"));
-        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, Map.of()));
+        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, Map.of()));
         assertNoDoubt(find(ACKNOWLEDGED, "now"));
 
         Files.delete(root.resolve("acknowledged"));
