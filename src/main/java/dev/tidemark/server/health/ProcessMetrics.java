@@ -5,7 +5,6 @@ import dev.tidemark.http.Scrape;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.runtime.DurationHistogram;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmHeapPressureMetrics;
@@ -18,6 +17,10 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.Collector;
+import io.prometheus.metrics.model.snapshots.InfoSnapshot;
+import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,10 +51,12 @@ public final class ProcessMetrics {
                 new UptimeMetrics(),
                 new LogbackMetrics());
         binders.forEach(binder -> binder.bindTo(registry));
-        Gauge.builder("tidemark.build.info", () -> 1)
-                .description("Version of the server")
-                .tag("version", version())
-                .register(registry);
+        InfoSnapshot build = InfoSnapshot.builder()
+                .name("tidemark_build")
+                .help("Version of the server")
+                .dataPoint(new InfoDataPointSnapshot(Labels.of("version", version())))
+                .build();
+        registry.getPrometheusRegistry().register((Collector) () -> build);
     }
 
     /** Blocks. */
