@@ -1,5 +1,9 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.logs.FollowState;
+import dev.tidemark.cli.logs.Follower;
+import dev.tidemark.cli.logs.LogFile;
+import dev.tidemark.cli.logs.LogFolder;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;

@@ -1,5 +1,9 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.history.ExportNotes;
+import dev.tidemark.cli.history.ImportLines;
+import dev.tidemark.cli.history.StoredEvents;
+import dev.tidemark.cli.history.TimeIds;
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
@@ -88,7 +92,7 @@ public final class ImportCommand extends StreamCommand {
             input.sendLines(
                     run,
                     InputFile.bufferBytes(null),
-                    lines,
+                    lines::apply,
                     () -> name + ": " + run.summary()
                             + (lines.passed() == 0
                                     ? ""

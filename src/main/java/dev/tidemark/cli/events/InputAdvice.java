@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.history.TimeIds;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.event.chunk.ByteScan;

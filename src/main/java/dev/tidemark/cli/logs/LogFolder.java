@@ -1,6 +1,6 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
-import dev.tidemark.cli.events.LogFile.Entry;
+import dev.tidemark.cli.logs.LogFile.Entry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Lists a log and the files that may be its rotated parts: those beside it, and those beside each target if the log is a symbolic link.
  * Keeps the files open that are being read. One thread.
  */
-class LogFolder implements Closeable {
+public class LogFolder implements Closeable {
     private static final int LINKS_MAX = 40;
 
     /**
@@ -65,7 +65,7 @@ class LogFolder implements Closeable {
     private Map<Long, LogFile> files = new HashMap<>();
 
     /** @param path the newest file; may be missing */
-    LogFolder(Path path) {
+    public LogFolder(Path path) {
         this.path = path.toAbsolutePath();
     }
 
@@ -74,7 +74,7 @@ class LogFolder implements Closeable {
     }
 
     /** True if {@code other} is the newest file, or could be taken for a rotated one. */
-    boolean wouldRead(Path other) throws IOException {
+    public boolean wouldRead(Path other) throws IOException {
         Path file = other.toAbsolutePath().normalize();
         String name = file.getFileName().toString();
         for (Path log : aliases()) {

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.history;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
@@ -15,13 +15,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** The events that a stream had when an import began, read once from the oldest that the import asks for. One thread. */
-final class StoredEvents implements AutoCloseable {
+public final class StoredEvents implements AutoCloseable {
     private final TidemarkClient client;
     private final String stream;
     private final @Nullable EventId newest;
     private @Nullable EventReader reader;
 
-    StoredEvents(TidemarkClient client, String stream) {
+    public StoredEvents(TidemarkClient client, String stream) {
         this.client = client;
         this.stream = stream;
         String tail = null;

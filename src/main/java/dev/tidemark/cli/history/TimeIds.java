@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.history;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.wire.JsonFields;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Gives the lines of a history ids from their own times. Events of one millisecond are numbered in the order of their lines, so the same
  * input always gets the same ids. One thread.
  */
-final class TimeIds {
+public final class TimeIds {
     /** Room for a clock that runs ahead of the server's. The server decides about the rest. */
     private static final long AHEAD_MS = 60_000;
     /** The last sequence of each node marks the end of a key in Redis, so no event gets it. */
@@ -39,7 +39,7 @@ final class TimeIds {
      * @param field the field of each line that has its time; null if lines are envelopes
      * @param zone for times without one; null refuses them
      */
-    TimeIds(@Nullable String field, @Nullable ZoneId zone) {
+    public TimeIds(@Nullable String field, @Nullable ZoneId zone) {
         this.field = field;
         this.zone = zone;
     }
@@ -49,7 +49,7 @@ final class TimeIds {
      *
      * @throws CommandFailure naming the line, if it has no time that an id can have after the line before
      */
-    NewEvent next(long number, byte[] line) {
+    public NewEvent next(long number, byte[] line) {
         NewEvent event;
         try {
             event = field == null ? ofEnvelope(line) : ofField(field, line);
@@ -109,7 +109,7 @@ final class TimeIds {
     }
 
     /** The text of a JSON value that should be a time: a string without its quotes, anything else as it is written. */
-    static @Nullable String timeText(byte @Nullable [] json) {
+    public static @Nullable String timeText(byte @Nullable [] json) {
         return json == null
                 ? null
                 : new String(

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.wire.JsonFields;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is locked while it is open. One thread.
  */
-class FollowState implements Closeable {
+public class FollowState implements Closeable {
     private static final int BYTES_MAX = 1 << 20;
 
     /**
@@ -34,7 +34,7 @@ class FollowState implements Closeable {
      * @param end offset behind its last line
      * @param progress the progress behind its last line; at {@code from} if the file doesn't have it
      */
-    record Sending(String stream, String producer, long seq, Place from, long end, Progress progress) {
+    public record Sending(String stream, String producer, long seq, Place from, long end, Progress progress) {
         private String json() {
             return "{\"stream\":" + JsonText.quote(stream) + "," + members(from) + ",\"end\":" + end + ",\"producer\":"
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
@@ -125,7 +125,7 @@ class FollowState implements Closeable {
      *
      * @throws CommandFailure if that isn't possible, or if another process has it
      */
-    FollowState(Path path) {
+    public FollowState(Path path) {
         this.path = path;
         try {
             file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -140,8 +140,7 @@ class FollowState implements Closeable {
     }
 
     /** The last request that was noted; null if there is none yet. */
-    @Nullable
-    Sending read() throws IOException {
+    public @Nullable Sending read() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
         while (file.read(bytes, bytes.position()) > 0) {
             // reads on

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
 import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
 import java.util.Comparator;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.history;
 
 import dev.tidemark.event.json.JsonScanner;
 import java.nio.charset.StandardCharsets;
@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
  * {"gap":{"from":"5-1","to":"5-4","reason":"lost","events":3}}   missing events, on a line of their own
  * </pre>
  */
-final class ExportNotes {
-    static final String REDIS_ID = "redis_id";
+public final class ExportNotes {
+    public static final String REDIS_ID = "redis_id";
 
     private static final String GAP = "{\"gap\":";
     private static final Pattern WITH_REDIS_ID = Pattern.compile("\\{\"" + REDIS_ID + "\":\"\\d+-\\d+\",");
@@ -26,21 +26,21 @@ final class ExportNotes {
     private ExportNotes() {}
 
     /** The line for a gap, without its end. */
-    static String gap(byte[] json) {
+    public static String gap(byte[] json) {
         return GAP + new String(json, StandardCharsets.UTF_8) + "}";
     }
 
-    static boolean isGap(byte[] line) {
+    public static boolean isGap(byte[] line) {
         return start(line).startsWith(GAP + "{");
     }
 
     /** True for a gap, and for a blank line. */
-    static boolean isNoEvent(byte[] line) {
+    public static boolean isNoEvent(byte[] line) {
         return new JsonScanner(line).space(0, line.length) == line.length || isGap(line);
     }
 
     /** The envelope as the server takes it. */
-    static byte[] withoutRedisId(byte[] line) {
+    public static byte[] withoutRedisId(byte[] line) {
         Matcher member = WITH_REDIS_ID.matcher(start(line));
         if (!member.lookingAt()) {
             return line;

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
 import dev.tidemark.event.text.TextEncoding;
 import java.io.Closeable;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * One file of a log, whatever its name becomes. The file is opened when its bytes are first needed, and can still be read after it was
  * deleted. One thread.
  */
-sealed class LogFile implements Closeable permits GzipLogFile {
+public sealed class LogFile implements Closeable permits GzipLogFile {
     /** Length of the beginning by which a file is recognised. */
     static final int HEAD_BYTES = 64 << 10;
 
-    static final int MARK_BYTES = 256;
+    public static final int MARK_BYTES = 256;
     private static final byte[] NULS = new byte[HEAD_BYTES];
 
     /** A file as its folder lists it. */

@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.history;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The lines of an import as they are sent. Passes over the events that the stream has already, so that an import can be run again, and ends
  * the run at an event that the stream has in another form. One thread.
  */
-final class ImportLines implements LineStep {
+public final class ImportLines {
     private static final long NO_TIME = dev.tidemark.event.Event.NO_TIME;
 
     private final StoredEvents stored;
@@ -39,7 +39,7 @@ final class ImportLines implements LineStep {
      * @param byTime makes the ids; null if the lines have theirs
      * @param continues true if the first line may be a further event of a time that the stream has events of
      */
-    ImportLines(StoredEvents stored, @Nullable TimeIds byTime, boolean continues) {
+    public ImportLines(StoredEvents stored, @Nullable TimeIds byTime, boolean continues) {
         this.continues = continues;
         this.stored = stored;
         this.byTime = byTime;
@@ -47,11 +47,11 @@ final class ImportLines implements LineStep {
     }
 
     /** Number of events that the stream had already. */
-    long passed() {
+    public long passed() {
         return passed;
     }
 
-    @Override
+    /** The line as it is sent; null if the stream has its event already. */
     public byte @Nullable [] apply(long number, byte[] line) {
         if (ExportNotes.isNoEvent(line)) {
             return line;

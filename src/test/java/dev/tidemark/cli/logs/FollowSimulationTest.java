@@ -1,6 +1,6 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
-import dev.tidemark.cli.events.FollowState.Sending;
+import dev.tidemark.cli.logs.FollowState.Sending;
 import dev.tidemark.fold.Simulation;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
-import dev.tidemark.cli.events.LogFolder.Listing;
-import dev.tidemark.cli.events.Progress.Stranger;
+import dev.tidemark.cli.logs.LogFolder.Listing;
+import dev.tidemark.cli.logs.Progress.Stranger;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

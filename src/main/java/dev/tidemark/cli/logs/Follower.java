@@ -1,4 +1,4 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
 import java.io.IOException;
 import java.util.List;
@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * Takes lines from a {@link GrowingFile} to the server, each once. A request is noted in the {@link FollowState} before it is sent, and the
  * next process begins with that request, in case it wasn't stored. One thread.
  */
-final class Follower {
+public final class Follower {
     /** The requests of one producer. */
-    interface Requests {
+    public interface Requests {
         String producer();
 
         /** Number of the next request. */
@@ -29,7 +29,7 @@ final class Follower {
     private @Nullable Progress settled;
 
     /** @param last the request that the state file has; null if that is empty */
-    Follower(
+    public Follower(
             String stream,
             FollowState state,
             FollowState.@Nullable Sending last,
@@ -46,18 +46,18 @@ final class Follower {
      * The lines of the last request of the process before, as far as a file still has them. Send them under that request's number before
      * the first {@link #step}, and go on as another producer: nobody knows whether that number is used up.
      */
-    List<byte[]> inDoubt() throws IOException {
+    public List<byte[]> inDoubt() throws IOException {
         return last == null ? List.of() : file.again(last.from(), last.end());
     }
 
     /** True until the first line of the log was read. */
-    boolean isAtBeginning() {
+    public boolean isAtBeginning() {
         return file.progress().current().offset() == 0
                 && file.progress().earlier().isEmpty();
     }
 
     /** Sends the next lines. False if there are none at the moment. */
-    boolean step(Requests requests, int linesMax, int bytesMax, long nowNs) throws IOException {
+    public boolean step(Requests requests, int linesMax, int bytesMax, long nowNs) throws IOException {
         if (settled == null && isAtBeginning()) {
             settle(requests);
         }

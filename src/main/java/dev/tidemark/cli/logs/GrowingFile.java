@@ -1,7 +1,7 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
-import dev.tidemark.cli.events.LogFolder.Listing;
-import dev.tidemark.cli.events.LogLines.Limit;
+import dev.tidemark.cli.logs.LogFolder.Listing;
+import dev.tidemark.cli.logs.LogLines.Limit;
 import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

@@ -1,7 +1,7 @@
-package dev.tidemark.cli.events;
+package dev.tidemark.cli.logs;
 
-import dev.tidemark.cli.events.LogFile.Entry;
-import dev.tidemark.cli.events.LogFolder.Listing;
+import dev.tidemark.cli.logs.LogFile.Entry;
+import dev.tidemark.cli.logs.LogFolder.Listing;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
