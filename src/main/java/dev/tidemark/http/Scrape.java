@@ -49,11 +49,15 @@ public final class Scrape {
                         .build());
     }
 
-    public void gauge(String name, String help, double value, String... labels) {
+    public void gauge(String name, String help, long value) {
+        gauge(name, help, (double) value);
+    }
+
+    public void gauge(String name, String help, double value) {
         gauges.computeIfAbsent(name, first -> GaugeSnapshot.builder().name(name).help(help))
                 .dataPoint(GaugeDataPointSnapshot.builder()
                         .value(value)
-                        .labels(with(labels))
+                        .labels(common)
                         .build());
     }
 

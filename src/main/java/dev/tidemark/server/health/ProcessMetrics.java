@@ -84,7 +84,7 @@ public final class ProcessMetrics {
         out.gauge(
                 "tidemark_subscribers_waiting_bytes",
                 "Bytes written for WebSocket subscribers that they haven't taken yet",
-                (double) sum(FollowFigures::waitingBytes));
+                sum(FollowFigures::waitingBytes));
         out.counter("tidemark_subscribers_events", "Events given to subscribers", sum(FollowFigures::events));
         out.counter(
                 "tidemark_subscribers_encoded_events",
