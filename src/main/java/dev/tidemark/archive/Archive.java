@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;

@@ -1,5 +1,7 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
@@ -58,7 +60,7 @@ public final class ArchiveCopy {
         if (record == null) {
             throw new IOException(archive.path() + " has no " + StreamRecords.FILE);
         }
-        return record.format();
+        return RecordText.file(record);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
@@ -31,6 +32,7 @@ import java.util.function.LongConsumer;
 public final class ArchiveRebuild implements AutoCloseable {
     private final StreamArchive archive;
     private final StreamRecord record;
+    private final RollFiles rollFiles;
     private final Excerpt excerpt = new Excerpt();
     private final LongConsumer foldMs;
     private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
@@ -80,6 +82,7 @@ public final class ArchiveRebuild implements AutoCloseable {
      */
     public ArchiveRebuild(Archive archives, StreamRecord record, Position needed, LongConsumer foldMs) {
         this.record = record;
+        rollFiles = RollFiles.of(record.fixed().roll());
         this.needed = needed;
         this.foldMs = foldMs;
         foldMs.accept(record.createdMs());
@@ -133,7 +136,7 @@ public final class ArchiveRebuild implements AutoCloseable {
             compare(excerpt.key(), excerpt.stripesBefore());
             if (excerpt.cycle() != RollFiles.NONE) {
                 flush();
-                foldMs.accept(record.rollFiles().startMs(excerpt.cycle()));
+                foldMs.accept(rollFiles.startMs(excerpt.cycle()));
             }
         } else if (excerpt.isEvent()) {
             event();
@@ -187,13 +190,13 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** Notes the totals of what was left out. */
     private void noteLeftOut() {
         if (before.cycle != RollFiles.NONE) {
-            foldMs.accept(record.rollFiles().startMs(before.cycle));
+            foldMs.accept(rollFiles.startMs(before.cycle));
         }
         if (before.stripes().isEmpty()) {
             return;
         }
         if (before.cycle == RollFiles.NONE) {
-            before.cycle = record.rollFiles().cycleOf(before.last);
+            before.cycle = rollFiles.cycleOf(before.last);
         }
         before.stripes().forEach((stripe, count) -> {
             Accounted accounted = of(stripe);

@@ -1,5 +1,7 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamId;
 import io.vertx.core.json.DecodeException;
@@ -71,7 +73,7 @@ final class Renaming {
     }
 
     private static StreamRecord record(JsonObject note, String which) throws IOException {
-        return StreamRecord.parse(note.getJsonObject(which, new JsonObject()).encode());
+        return RecordText.parse(note.getJsonObject(which, new JsonObject()).encode());
     }
 
     List<Step> steps() {
@@ -80,8 +82,8 @@ final class Renaming {
 
     private void note() throws IOException {
         JsonObject note = new JsonObject()
-                .put("history", new JsonObject(history.format()))
-                .put("next", new JsonObject(next.format()));
+                .put("history", new JsonObject(RecordText.file(history)))
+                .put("next", new JsonObject(RecordText.file(next)));
         Disk.replace(from.resolve(NOTE), note.encodePrettily() + "\n", true);
     }
 
@@ -89,12 +91,12 @@ final class Renaming {
         Path folder = Archive.folderOf(root, next.id());
         if (!Files.exists(folder.resolve(StreamRecords.FILE))) {
             Disk.createDirectories(folder);
-            Disk.replace(folder.resolve(StreamRecords.FILE), next.format(), true);
+            Disk.replace(folder.resolve(StreamRecords.FILE), RecordText.file(next), true);
         }
     }
 
     private void record() throws IOException {
-        Disk.replace(from.resolve(StreamRecords.FILE), history.format(), true);
+        Disk.replace(from.resolve(StreamRecords.FILE), RecordText.file(history), true);
     }
 
     private void move() throws IOException {

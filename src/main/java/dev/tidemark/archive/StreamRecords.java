@@ -1,5 +1,7 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.event.id.StreamId;
@@ -74,7 +76,7 @@ public final class StreamRecords {
          * The same listing with the streams that only the live log knows: perhaps a disk isn't mounted yet. Until their folders are back,
          * their names stay taken and their live logs are left alone. They take the place of older streams of the same names.
          *
-         * @param registry descriptions by {@link StreamRecord#describe}, by the names of streams
+         * @param registry descriptions by {@link dev.tidemark.catalog.RecordText#description}, by the names of streams
          */
         public Listing comparedWith(Map<String, String> registry) {
             Map<StreamName, StreamRecord> here = new TreeMap<>();
@@ -82,7 +84,7 @@ public final class StreamRecords {
             Set<StreamId> removed = unfinished.stream().map(StreamRecord::id).collect(Collectors.toSet());
             List<StreamRecord> missing = new ArrayList<>();
             registry.forEach((name, description) -> {
-                StreamRecord registered = StreamRecord.described(name, description);
+                StreamRecord registered = RecordText.described(name, description);
                 if (registered == null || removed.contains(registered.id())) {
                     return;
                 }
@@ -231,7 +233,7 @@ public final class StreamRecords {
         }
         StreamRecord record;
         try {
-            record = StreamRecord.parse(text);
+            record = RecordText.parse(text);
         } catch (IOException e) {
             throw new IOException(FILE + " can't be understood: " + e.getMessage(), e);
         }
@@ -271,7 +273,7 @@ public final class StreamRecords {
         if (Files.exists(folder)) {
             throwUnlessRecorded(record, folder);
         }
-        StreamRecord tombstone = new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
+        StreamRecord tombstone = record.tombstone();
         write(tombstone);
         return tombstone;
     }
@@ -314,7 +316,7 @@ public final class StreamRecords {
         }
         try {
             Disk.createDirectories(folder);
-            Disk.replace(folder.resolve(FILE), record.format(), true);
+            Disk.replace(folder.resolve(FILE), RecordText.file(record), true);
         } catch (IOException e) {
             throw Disk.failed("the record of " + record.id() + " can't be written", e);
         }

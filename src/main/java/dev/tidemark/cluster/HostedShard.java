@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.Clock;
@@ -41,8 +42,8 @@ public final class HostedShard {
     }
 
     /** See {@link ShardHost#start}. */
-    public Future<Void> start(boolean doubted) {
-        return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted))
+    public Future<Void> start(boolean doubted, FormatGate formats) {
+        return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
                 .compose(state -> Shard.start(vertx, options, state, memory, steps, clock))
                 .map(shard -> {
                     running = shard;

@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.http.Backend;
@@ -55,6 +56,7 @@ public final class LocalShards implements ShardHost {
     private final Vertx vertx;
     private final int count;
     private final Settings settings;
+    private final FormatGate formats;
     private final MemoryPool memory = new MemoryPool();
     private final Clock clock;
 
@@ -77,7 +79,8 @@ public final class LocalShards implements ShardHost {
      * @param data the directory of the node
      * @param count number of shards in the cluster
      */
-    public LocalShards(Vertx vertx, Path data, int count, Settings settings, Clock clock) {
+    public LocalShards(Vertx vertx, Path data, int count, Settings settings, FormatGate formats, Clock clock) {
+        this.formats = formats;
         this.vertx = vertx;
         this.count = count;
         this.settings = settings;
@@ -114,6 +117,11 @@ public final class LocalShards implements ShardHost {
             context.runOnContext(here -> task.apply(server).onComplete(done));
             return done.future();
         }
+    }
+
+    /** The name of a shard's folder, in a node's directory and in the tier. */
+    public static String folder(int shard) {
+        return "shard-" + shard;
     }
 
     public Map<Integer, Backend> served() {
@@ -184,7 +192,7 @@ public final class LocalShards implements ShardHost {
         shard.started = true;
         return shard.prepared
                 .transform(ended -> vertx.deployVerticle(shard))
-                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted))))
+                .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
                     if (failure == null) {
                         served.put(number, shard.server.shard().backend(settings.health(shard.server)));

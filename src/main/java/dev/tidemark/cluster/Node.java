@@ -203,7 +203,7 @@ public final class Node implements ShardMap {
                 hosted.prepared(),
                 offer,
                 fitness.isFit(),
-                StoredFormat.NEWEST,
+                StoredFormat.newest(),
                 doubts.own());
     }
 

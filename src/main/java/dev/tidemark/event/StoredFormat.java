@@ -1,19 +1,31 @@
 package dev.tidemark.event;
 
+import java.util.Map;
+import dev.tidemark.event.settings.Setting;
 /**
  * The number of the form in which data is stored. A change that older servers would misread takes the next number. Before anything is
  * written in that form, each place is marked with the number: the data directory, the tier and a backup. A place without a mark has format 1.
  * Every server refuses a place whose number it doesn't know. An addition that older servers safely pass over needs no number.
  */
 public final class StoredFormat {
-    /** The newest format that this version reads. */
-    public static final int NEWEST = 1;
+    /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
+    private static final Map<Setting, Integer> NEWER_SETTINGS = Map.of();
 
     private StoredFormat() {}
 
+    /** The newest format that this version reads. */
+    public static int newest() {
+        return 1;
+    }
+
+    /** The oldest format whose servers know a setting. */
+    public static int of(Setting setting) {
+        return NEWER_SETTINGS.getOrDefault(setting, 1);
+    }
+
     /** The reason why a place with a newer format is refused. */
     public static String refusal(String place, int format) {
-        return place + " has format " + format + ", and this version of Tidemark reads formats up to " + NEWEST
+        return place + " has format " + format + ", and this version of Tidemark reads formats up to " + newest()
                 + "; use the version that wrote it, or a newer one";
     }
 }

@@ -1,8 +1,10 @@
 package dev.tidemark.fold;
 
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.id.Generation;
@@ -12,7 +14,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.stream.KeyNote;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Stores streams in {@code stream.json} beside their archives, with a copy in Redis. Everything that touches the disk runs on the stream's
  * lane of the fold, which owns the archive.
  */
-public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
+public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveStreamStore.class);
     private static final long REMOVE_RETRY_MS = 1_000;
 
@@ -41,8 +43,8 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     private final LiveLogAdmin liveLog;
     private final FoldWorkers fold;
     private final ObjIntConsumer<StreamId> removed;
-    /** Records of streams by incarnation. A record decides the roll period and the settings of its archive. */
-    private final Map<StreamId, StreamRecord> known = new ConcurrentHashMap<>();
+    /** The streams that have a folder, deleted ones too until that is removed. */
+    private final Map<StreamId, CatalogEntry> known = new ConcurrentHashMap<>();
 
     /** @param removed is told, on the stream's lane, of each deleted stream of which only the tombstone is left, with its number of stripes */
     public ArchiveStreamStore(
@@ -58,15 +60,9 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
         this.fold = fold;
     }
 
-    /** Adds a stream that was found on disk at the start. */
-    public void found(StreamRecord record) {
-        known.put(record.id(), record);
-    }
-
-    /** Adds a stream that the live log knows, but whose folder was missing at the start. */
-    public void absent(StreamRecord record) {
-        archive.isAbsent(record);
-        found(record);
+    /** Adds a stream that the start has found. */
+    public void found(CatalogEntry stream) {
+        known.put(stream.id(), stream);
     }
 
     /**
@@ -75,11 +71,11 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
      * @throws Problem NOT_FOUND if the stream was deleted, maybe since the caller found it
      */
     public StreamArchive archive(StreamId stream) {
-        StreamRecord record = known.get(stream);
-        if (record == null) {
+        CatalogEntry entry = known.get(stream);
+        if (entry == null) {
             throw Problem.noStream(stream.name());
         }
-        return archive.stream(record);
+        return archive.stream(entry.record());
     }
 
     /**
@@ -89,22 +85,20 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
      * @see Archive#look
      */
     public boolean look(StreamId stream) {
-        StreamRecord record = known.get(stream);
-        return record != null && archive.look(record);
+        CatalogEntry entry = known.get(stream);
+        return entry != null && archive.look(entry.record());
     }
 
     @Override
-    public Future<Void> create(
-            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        StreamRecord record = new StreamRecord(stream, settings, createdMs, false, adoption);
+    public Future<Void> create(CatalogEntry stream) {
+        StreamRecord record = stream.record();
         return written(record, () -> {
                     throwIfAllAreAbsent();
                     records.create(record);
-                    return record;
                 })
                 .compose(written -> {
-                    known.put(stream, record);
-                    return liveLog.create(stream, stripes(record), record.describe())
+                    found(stream);
+                    return liveLog.create(record.id(), record.stripes(), RecordText.description(record))
                             .recover(failure -> undo(record, failure));
                 });
     }
@@ -124,9 +118,10 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     }
 
     /** Writes a record on the stream's lane. If the disk is missing or full, fails with a problem that tells the client to retry. */
-    private Future<StreamRecord> written(StreamRecord record, Callable<StreamRecord> write) {
+    private Future<Void> written(StreamRecord record, Runnable write) {
         return fold.of(record.id())
-                .exclusively(record.id(), write)
+                .exclusively(record.id(), Executors.callable(write))
+.<Void>mapEmpty()
                 .recover(failure -> Future.failedFuture(
                         failure instanceof ArchiveException
                                 ? Problem.unavailable(
@@ -143,7 +138,7 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
         return fold.of(record.id())
                 .exclusively(record.id(), () -> records.bury(record))
                 .transform(buried -> {
-                    fold.of(record.id()).later(REMOVE_RETRY_MS, () -> removeInBackground(record.id(), stripes(record)));
+                    fold.of(record.id()).later(REMOVE_RETRY_MS, () -> removeInBackground(record));
                     return Future.failedFuture(asProblem(failure));
                 });
     }
@@ -160,37 +155,12 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
                 : failure;
     }
 
-    private static int stripes(StreamRecord record) {
-        return record.settings().getOrDefault(Setting.STRIPES, 1L).intValue();
-    }
-
-    /** The record that {@link #update} would write now. */
-    public StreamRecord revised(
-            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        StreamRecord before = known.get(stream);
-        return new StreamRecord(
-                stream,
-                settings,
-                createdMs,
-                false,
-                adoption,
-                before == null ? 1 : before.revision() + 1,
-                before == null ? null : before.keyEnds());
-    }
-
     @Override
-    public Future<Void> update(
-            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        StreamRecord record = revised(stream, settings, createdMs, adoption);
+    public Future<Void> replace(StreamRecord record) {
         return written(record, () -> {
-                    // The ends of an adopted stream may have been recorded since.
-                    StreamRecord newest = revised(stream, settings, createdMs, adoption);
-                    archive.prove(newest);
-                    records.update(newest);
-                    known.put(stream, newest);
-                    return newest;
-                })
-                .mapEmpty();
+            archive.prove(record);
+            records.update(record);
+        });
     }
 
     @Override
@@ -200,51 +170,13 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
                 .exclusively(
                         id,
                         () -> Optional.ofNullable(KeyNoteFile.read(archive(id).path())))
-                .<@Nullable KeyNote>map(note -> note.orElseGet(() -> copiedNote(id)));
-    }
-
-    private @Nullable KeyNote copiedNote(StreamId stream) {
-        StreamRecord record = known.get(stream);
-        StreamRecord.KeyEnds ends = record == null ? null : record.keyEnds();
-        return ends == null ? null : new KeyNote(ends.began(), ends.lostThrough(), null, true);
-    }
-
-    @Override
-    public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
-        StreamId id = stream.id();
-        return fold.of(id)
-                .exclusively(id, () -> {
-                    StreamRecord before = known.get(id);
-                    // A record must not take the place of a tombstone.
-                    StreamRecord stored = before == null
-                            ? null
-                            : StreamRecords.read(archive(id).path());
-                    if (stored == null || stored.deleted()) {
-                        throw Problem.noStream(id.name());
-                    }
-                    StreamRecord.KeyEnds ends =
-                            new StreamRecord.KeyEnds(began, Position.max(lostThrough, stored.lostThrough()));
-                    if (!ends.equals(stored.keyEnds())) {
-                        StreamRecord record = new StreamRecord(
-                                id,
-                                stored.settings(),
-                                stored.createdMs(),
-                                false,
-                                stored.adoption(),
-                                stored.revision() + 1,
-                                ends);
-                        records.update(record);
-                        known.put(id, record);
-                    }
-                    return id;
-                })
-                .mapEmpty();
+                .<@Nullable KeyNote>map(note -> note.orElse(null));
     }
 
     /** Number of changes of a stream's record; 0 if the stream is gone. Any thread. */
     public long revision(StreamId stream) {
-        StreamRecord record = known.get(stream);
-        return record == null ? 0 : record.revision();
+        CatalogEntry entry = known.get(stream);
+        return entry == null ? 0 : entry.record().revision();
     }
 
     @Override
@@ -261,47 +193,24 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     }
 
     @Override
-    public Future<Position> fold(LiveStream stream) {
-        return fold.foldAll(stream);
+    public Future<Void> bury(StreamRecord record) {
+        return written(record, () -> {
+            archive.proveUnlessGone(record);
+            var unused = records.bury(record);
+        });
     }
 
     @Override
-    public Future<Void> tombstone(StreamId stream, Map<Setting, Long> settings, long createdMs) {
-        StreamRecord record = new StreamRecord(stream, settings, createdMs, false);
-        return written(record, () -> {
-                    archive.proveUnlessGone(record);
-                    return records.bury(record);
-                })
-                .mapEmpty();
-    }
-
-    @Override
-    public Future<Void> rename(StreamId from, StreamName to, Generation next, long nowMs) {
-        StreamRecord record = known.get(from);
-        if (record == null) {
-            return Future.failedFuture(Problem.noStream(from.name()));
-        }
-        StreamRecord history = new StreamRecord(
-                new StreamId(to, from.generation()),
-                record.settings(),
-                record.createdMs(),
-                false,
-                null,
-                0,
-                record.keyEnds());
-        StreamRecord anew =
-                new StreamRecord(new StreamId(from.name(), next), record.settings(), nowMs, false, record.adoption());
-        return written(record, () -> {
-                    archive.prove(record);
-                    archive.release(from);
-                    fold.of(from).forget(from);
-                    records.rename(history, anew);
-                    known.put(history.id(), history);
-                    known.put(anew.id(), anew);
-                    known.remove(from);
-                    return record;
-                })
-                .mapEmpty();
+    public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
+        return written(from, () -> {
+            archive.prove(from);
+            archive.release(from.id());
+            fold.of(from.id()).forget(from.id());
+            records.rename(history.record(), next.record());
+            found(history);
+            found(next);
+            known.remove(from.id());
+        });
     }
 
     /**
@@ -309,18 +218,18 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
      * next.
      */
     @Override
-    public Future<Void> remove(StreamId stream, int stripes) {
-        return removeNow(stream, stripes).recover(failure -> {
-            LOG.warn("the rest of the deleted stream {} is removed later: {}", stream, failure.getMessage());
-            fold.of(stream).later(REMOVE_RETRY_MS, () -> removeInBackground(stream, stripes));
+    public Future<Void> remove(StreamRecord record) {
+        return removeNow(record.id(), record.stripes()).recover(failure -> {
+            LOG.warn("the rest of the deleted stream {} is removed later: {}", record.id(), failure.getMessage());
+            fold.of(record.id()).later(REMOVE_RETRY_MS, () -> removeInBackground(record));
             return Future.succeededFuture();
         });
     }
 
-    private void removeInBackground(StreamId stream, int stripes) {
-        removeNow(stream, stripes).onFailure(failure -> {
-            LOG.debug("the rest of the deleted stream {} is still there: {}", stream, failure.getMessage());
-            fold.of(stream).later(REMOVE_RETRY_MS, () -> removeInBackground(stream, stripes));
+    private void removeInBackground(StreamRecord record) {
+        removeNow(record.id(), record.stripes()).onFailure(failure -> {
+            LOG.debug("the rest of the deleted stream {} is still there: {}", record.id(), failure.getMessage());
+            fold.of(record.id()).later(REMOVE_RETRY_MS, () -> removeInBackground(record));
         });
     }
 
@@ -348,6 +257,6 @@ public final class ArchiveStreamStore implements StreamStore, KeyNote.Store {
     /** Finishes a deletion that a dead process had begun. */
     public Future<Void> finish(StreamRecord unfinished) {
         LOG.info("finishing the removal of stream {}", unfinished.id());
-        return remove(unfinished.id(), stripes(unfinished));
+        return remove(unfinished);
     }
 }

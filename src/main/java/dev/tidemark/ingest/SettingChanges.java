@@ -11,17 +11,17 @@ final class SettingChanges {
     private SettingChanges() {}
 
     /**
-     * The changes as numbers; null resets a setting.
+     * The changes as values; null resets a setting.
      *
      * @param written settings by name: strings, whole numbers or null
      * @throws Problem {@link Problem.Kind#BAD_REQUEST} naming the setting, what is wrong and what is allowed
      */
-    static Map<Setting, @Nullable Long> parse(Map<String, @Nullable Object> written) {
-        Map<Setting, @Nullable Long> changes = new EnumMap<>(Setting.class);
+    static Map<Setting, @Nullable Object> parse(Map<String, @Nullable Object> written) {
+        Map<Setting, @Nullable Object> changes = new EnumMap<>(Setting.class);
         written.forEach((key, value) -> {
             try {
                 Setting setting = Setting.named(key);
-                changes.put(setting, value == null ? null : (Long) setting.parse(value));
+                changes.put(setting, value == null ? null : setting.parse(value));
             } catch (IllegalArgumentException e) {
                 throw Problem.badParameter(Problem.quote(key), String.valueOf(e.getMessage()));
             }

@@ -253,7 +253,7 @@ public final class StreamIngest implements Ingest {
             LiveStream there = streams.find(name);
             Map<String, @Nullable Object> others = new LinkedHashMap<>(settings);
             Adoption adoption = AdoptionChanges.take(name, others, there == null ? null : there.adoption());
-            Map<Setting, @Nullable Long> changes = SettingChanges.parse(others);
+            Map<Setting, @Nullable Object> changes = SettingChanges.parse(others);
             return (adoption == null ? streams.put(name, changes) : streams.adopt(name, adoption, changes))
                     .map(put -> new Put(info(put.stream()), put.created()));
         } catch (RuntimeException e) {

@@ -1,5 +1,8 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.Catalog;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.stream.KeyNote;
@@ -12,13 +15,13 @@ import java.util.List;
 public final class AdoptedStreams implements TakeIn {
     private final KeeperGroup keepers;
     private final StreamDirectory streams;
-    private final StreamStore store;
+    private final Catalog catalog;
     private final KeyNote.Store notes;
 
-    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, StreamStore store, KeyNote.Store notes) {
+    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, KeyNote.Store notes) {
         this.keepers = keepers;
         this.streams = streams;
-        this.store = store;
+        this.catalog = catalog;
         this.notes = notes;
     }
 
@@ -27,7 +30,13 @@ public final class AdoptedStreams implements TakeIn {
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
-                        : notes.note(stream).map(end::with));
+                        : notes.note(stream).map(note -> end.with(note == null ? copiedNote(stream) : note)));
+    }
+
+    /** The part of a note that the stream's record has, and with it a tier and a backup. */
+    private static @Nullable KeyNote copiedNote(LiveStream stream) {
+        StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();
+        return ends == null ? null : new KeyNote(ends.began(), ends.lostThrough(), null, true);
     }
 
     @Override
@@ -37,7 +46,7 @@ public final class AdoptedStreams implements TakeIn {
 
     @Override
     public Future<Void> foldAll(LiveStream stream) {
-        return store.fold(stream).mapEmpty();
+        return streams.foldAll(stream);
     }
 
     @Override
@@ -47,7 +56,7 @@ public final class AdoptedStreams implements TakeIn {
 
     @Override
     public Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough) {
-        return notes.recordEnds(stream, began, lostThrough);
+        return catalog.revise(((KeeperStream) stream).entry, record -> record.withKeyEnds(began, lostThrough));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -47,8 +48,7 @@ public final class KeeperStream implements LiveStream {
         public final LongAdder appendedBytes = new LongAdder();
     }
 
-    private final StreamId id;
-    private final long createdMs;
+    final CatalogEntry entry;
     private final boolean createdHere;
     private final Function<KeeperStream, Future<Void>> opener;
     private final Consumer<KeeperStream> onChange;
@@ -58,12 +58,6 @@ public final class KeeperStream implements LiveStream {
 
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
 
-    /** Written by the owner of the streams' settings. */
-    private volatile StreamSettings settings;
-
-    /** The settings chosen for this stream; the others are defaults. */
-    private volatile Map<Setting, Long> chosen;
-
     /**
      * Earliest millisecond of this stream's ids. A deleted stream of the same name had ids ahead of the clock, which must not be given
      * again.
@@ -72,9 +66,6 @@ public final class KeeperStream implements LiveStream {
 
     /** Raised by any keeper of the stream. */
     private final AtomicReference<Position> finalEarly = new AtomicReference<>(Position.ZERO);
-
-    /** The place that an adopted stream comes from; null for other streams. Written by the owner of the streams' settings. */
-    private volatile @Nullable Adoption adoption;
 
     private volatile boolean deleted;
     private volatile boolean renewed;
@@ -88,55 +79,41 @@ public final class KeeperStream implements LiveStream {
      * @param onChange told of a change of memory or settings, and then not again before {@link #changesTaken}
      */
     KeeperStream(
-            StreamId id,
-            long createdMs,
+            CatalogEntry entry,
             boolean createdHere,
-            Map<Setting, Long> chosen,
-            StreamSettings settings,
             Function<KeeperStream, Future<Void>> opener,
             Consumer<KeeperStream> onChange) {
-        this.id = id;
-        this.createdMs = createdMs;
+        this.entry = entry;
         this.createdHere = createdHere;
-        this.chosen = Map.copyOf(chosen);
-        this.settings = settings;
         this.opener = opener;
         this.onChange = onChange;
-        this.stripes = Stream.generate(Stripe::new).limit(settings.stripes()).toList();
+        this.stripes = Stream.generate(Stripe::new).limit(entry.settings().stripes()).toList();
     }
 
     @Override
     public StreamId id() {
-        return id;
+        return entry.id();
     }
 
     @Override
     public StreamSettings settings() {
-        return settings;
+        return entry.settings();
     }
 
-    Map<Setting, Long> chosen() {
-        return chosen;
-    }
-
-    void settings(Map<Setting, Long> changedChoice, StreamSettings changed) {
-        chosen = Map.copyOf(changedChoice);
-        settings = changed;
+    /** See {@link CatalogEntry#apply}. */
+    void apply(StreamSettings next) {
+        entry.apply(next);
         changed();
     }
 
     @Override
     public @Nullable Adoption adoption() {
-        return adoption;
-    }
-
-    void adoption(@Nullable Adoption changed) {
-        adoption = changed;
+        return entry.record().adoption();
     }
 
     @Override
     public long createdMs() {
-        return createdMs;
+        return entry.record().createdMs();
     }
 
     public boolean createdHere() {
@@ -281,7 +258,8 @@ public final class KeeperStream implements LiveStream {
         }
     }
 
-    private void changed() {
+    /** Notes a change of memory or settings. */
+    void changed() {
         if (!noted.get() && noted.compareAndSet(false, true)) {
             onChange.accept(this);
         }
@@ -350,6 +328,6 @@ public final class KeeperStream implements LiveStream {
     }
 
     public Problem gone() {
-        return Problem.noStream(id.name());
+        return Problem.noStream(name());
     }
 }

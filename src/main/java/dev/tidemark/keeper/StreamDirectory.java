@@ -1,5 +1,9 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.CatalogEntry;
+import java.util.function.Function;
+import dev.tidemark.runtime.Turns;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -39,34 +43,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams of this process. Changes to one name are made one after the other; look-ups never wait.
+ * The streams of a shard by their names. Tells keepers and sources of each change that the {@link Catalog} makes. Changes to one name are made
+ * one after the other; look-ups never wait.
  */
 public final class StreamDirectory implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
 
     private static final DateTimeFormatter PAST =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-    private static final Map<Setting, Long> ADOPTED = Map.of(
-            Setting.LIVE_MAX_EVENTS, Units.NONE,
-            Setting.LIVE_MAX_AGE, Units.NONE,
-            Setting.LIVE_MAX_BYTES, Units.NONE,
-            Setting.ARCHIVE_MAX_AGE, Units.NONE,
-            // A kill loses what is only in memory, if the producers have trimmed that already.
-            Setting.CHUNK_DURATION, 100L,
-            Setting.ACCEPTANCE_WINDOW, 0L,
-            Setting.STRIPES, 1L);
 
+    private final Catalog catalog;
     private final KeeperGroup keepers;
-    private final StreamStore store;
+    private final Function<LiveStream, Future<?>> fold;
     private final Sources sources;
-    private final StreamSettings defaults;
-    /** Defaults of adopted streams. Nothing is trimmed in the user's Redis unless somebody asks for that. */
-    private final StreamSettings adoptedDefaults;
-
     private final boolean autoCreate;
     private final StreamCount count;
     private final Clock clock;
-    private final RandomGenerator random;
     private final CallerContext callers;
     private final ConcurrentSkipListMap<String, KeeperStream> streams = new ConcurrentSkipListMap<>();
     /** The streams that have changed. */
@@ -74,65 +66,50 @@ public final class StreamDirectory implements Streams {
     /** Latest time of a deleted stream's ids, if that is ahead of the clock. */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
 
-    private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
-    /** The last change that is under way, by name. */
-    private final Map<StreamName, Future<?>> changes = new ConcurrentHashMap<>();
+    private final Turns<StreamName> changes;
 
     /**
+     * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them archived
      * @param sources what streams can be adopted from
-     * @param defaults settings of a stream that chose nothing
      * @param autoCreate true if an append to an unknown stream creates the stream
      * @param streamsMax most streams that may exist; those found at the start stay in any case
      * @param streamsPerMinute most streams that may be created in a minute
-     * @param random for generations; must not repeat over restarts
      */
     public StreamDirectory(
+            Catalog catalog,
             KeeperGroup keepers,
-            StreamStore store,
+            Function<LiveStream, Future<?>> fold,
             Sources sources,
-            StreamSettings defaults,
             boolean autoCreate,
             int streamsMax,
             int streamsPerMinute,
             Clock clock,
-            RandomGenerator random,
             CallerContext callers) {
+        this.catalog = catalog;
         this.keepers = keepers;
-        this.store = store;
+        this.fold = fold;
         this.sources = sources;
-        this.defaults = defaults;
-        this.adoptedDefaults = defaults.with(ADOPTED);
         this.autoCreate = autoCreate;
         this.count = new StreamCount(streamsMax, streamsPerMinute, clock);
         this.clock = clock;
-        this.random = random;
         this.callers = callers;
+        changes = new Turns<>(callers);
     }
 
-    /**
-     * Adds a stream that was found on disk at the start. Defaults that have changed since then don't apply if they contradict the stream's
-     * own settings.
-     */
-    public void found(StreamId id, Map<Setting, Long> chosen, long createdMs, @Nullable Adoption adoption) {
-        StreamSettings settings;
-        StreamSettings standard = defaults(id.generation());
-        try {
-            settings = standard.with(chosen);
-        } catch (IllegalArgumentException e) {
-            settings = standard.givingWayTo(chosen);
-            String conflict = "stream '" + id.name() + "' contradicts streams.defaults: " + e.getMessage();
-            LOG.warn("{}; it keeps what it chose, with {}", conflict, settings);
-            conflicts.put(id.name(), conflict);
-        }
-        KeeperStream stream = new KeeperStream(id, createdMs, false, chosen, settings, keepers::open, active::add);
-        stream.adoption(adoption);
-        streams.put(id.name().value(), stream);
+    /** Adds a stream that the start has found. */
+    public void found(CatalogEntry entry) {
+        KeeperStream stream = stream(entry, false);
+        streams.put(stream.name().value(), stream);
         count.addAnyway(stream);
     }
 
-    /** A description of each stream whose settings contradict the defaults. A change of the stream's settings resolves the conflict. */
+    private KeeperStream stream(CatalogEntry entry, boolean isNew) {
+        return new KeeperStream(entry, isNew, keepers::open, active::add);
+    }
+
+    /** See {@link Catalog#conflicts}. */
     public Collection<String> conflicts() {
-        return conflicts.values();
+        return catalog.conflicts();
     }
 
     /**
@@ -194,13 +171,9 @@ public final class StreamDirectory implements Streams {
         return put(name, Map.of()).map(Created::stream);
     }
 
-    private StreamSettings defaults(Generation generation) {
-        return generation.isAdopted() ? adoptedDefaults : defaults;
-    }
-
     @Override
-    public Future<Created> put(StreamName name, Map<Setting, @Nullable Long> changed) {
-        return inTurn(name, () -> {
+    public Future<Created> put(StreamName name, Map<Setting, ?> changed) {
+        return changes.run(name, () -> {
             KeeperStream there = streams.get(name.value());
             if (there == null) {
                 return create(name, changed, null);
@@ -213,9 +186,9 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public Future<Created> adopt(StreamName name, Adoption wanted, Map<Setting, @Nullable Long> changed) {
+    public Future<Created> adopt(StreamName name, Adoption wanted, Map<Setting, ?> changed) {
         Adoption adoption = inSource(wanted);
-        return inTurn(name, () -> {
+        return changes.run(name, () -> {
             KeeperStream there = streams.get(name.value());
             if (there == null) {
                 if (sources.has(adoption)) {
@@ -277,21 +250,11 @@ public final class StreamDirectory implements Streams {
         return isLeftOut ? adoption.in(names.get(0)) : adoption;
     }
 
-    private Future<Created> create(StreamName name, Map<Setting, @Nullable Long> changed, @Nullable Adoption adoption) {
-        name.checkNew();
-        String clockTrouble = clock.trouble();
-        if (!clockTrouble.isEmpty()) {
-            throw Problem.clock(Problem.Stored.NO, clockTrouble);
-        }
-        StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
-        Map<Setting, Long> chosen = merge(id.generation(), Map.of(), changed);
-        StreamSettings settings = checked(id.generation(), chosen);
-        long createdMs = clock.wallMs();
-        KeeperStream stream = new KeeperStream(id, createdMs, true, chosen, settings, keepers::open, active::add);
-        stream.adoption(adoption);
+    private Future<Created> create(StreamName name, Map<Setting, ?> changed, @Nullable Adoption adoption) {
+        KeeperStream stream = stream(catalog.draft(name, changed, adoption), true);
         stream.idsFromMs = deletedAheadMs.getOrDefault(name, 0L) + 1;
         count.add(stream);
-        return store.create(id, chosen, createdMs, adoption)
+        return catalog.create(stream.entry)
                 .map(stored -> {
                     streams.put(name.value(), stream);
                     return new Created(stream, true);
@@ -300,21 +263,14 @@ public final class StreamDirectory implements Streams {
     }
 
     private Future<Created> update(
-            KeeperStream stream, Map<Setting, @Nullable Long> changed, @Nullable Adoption adoption) {
+            KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
         }
-        Map<Setting, Long> chosen = merge(stream.id().generation(), stream.chosen(), changed);
-        StreamSettings settings = checked(stream.id().generation(), chosen);
-        stream.settings().checkChange(settings);
-        boolean hasWindow = settings.acceptanceWindowMs() > 0;
-        return foldSorted(stream, settings)
-                .compose(folded -> store.update(stream.id(), chosen, stream.createdMs(), adoption))
+        return catalog.change(stream.entry, changed, adoption, settings -> foldSorted(stream, settings))
                 .compose(stored -> {
-                    stream.adoption(adoption);
-                    stream.settings(chosen, settings);
-                    conflicts.remove(stream.name());
-                    return hasWindow ? keepers.openWindow(stream) : Future.succeededFuture();
+                    stream.changed();
+                    return stream.settings().acceptanceWindowMs() > 0 ? keepers.openWindow(stream) : Future.succeededFuture();
                 })
                 .map(new Created(stream, false));
     }
@@ -325,108 +281,62 @@ public final class StreamDirectory implements Streams {
      */
     private Future<Void> foldSorted(KeeperStream stream, StreamSettings settings) {
         StreamSettings before = stream.settings();
-        Map<Setting, Long> chosenBefore = stream.chosen();
         if (before.acceptanceWindowMs() <= settings.acceptanceWindowMs()) {
             return Future.succeededFuture();
         }
-        stream.settings(chosenBefore, settings);
-        return store.fold(stream).<Void>mapEmpty().onFailure(failure -> stream.settings(chosenBefore, before));
+        stream.apply(settings);
+        return foldAll(stream).onFailure(failure -> stream.apply(before));
     }
 
-    /** The settings to write down: those that were chosen, and those that never change. */
-    private Map<Setting, Long> merge(
-            Generation generation, Map<Setting, Long> chosen, Map<Setting, @Nullable Long> changed) {
-        Map<Setting, Long> merged = new EnumMap<>(Setting.class);
-        merged.putAll(chosen);
-        // A null removes the entry.
-        changed.forEach((setting, value) -> merged.compute(setting, (same, old) -> value));
-        for (Setting setting : Setting.values()) {
-            if (setting.fixedAtCreation()) {
-                merged.putIfAbsent(setting, defaults(generation).value(setting));
-            }
-        }
-        return merged;
-    }
-
-    private StreamSettings checked(Generation generation, Map<Setting, Long> chosen) {
-        if (generation.isAdopted()) {
-            for (Setting setting : List.of(Setting.STRIPES, Setting.ACCEPTANCE_WINDOW, Setting.LATE)) {
-                if (!chosen.getOrDefault(setting, ADOPTED.getOrDefault(setting, 0L))
-                        .equals(ADOPTED.getOrDefault(setting, 0L))) {
-                    throw Problem.badParameter(
-                            setting.key(),
-                            setting.key() + " isn't possible in an adopted stream: events stand as Redis has them");
-                }
-            }
-        }
-        try {
-            return defaults(generation).with(chosen);
-        } catch (IllegalArgumentException e) {
-            throw Problem.badRequest(String.valueOf(e.getMessage()));
-        }
+    Future<Void> foldAll(LiveStream stream) {
+        return fold.apply(stream).mapEmpty();
     }
 
     @Override
     public Future<String> delete(StreamName name) {
-        return inTurn(name, () -> {
+        return changes.run(name, () -> {
             KeeperStream stream = streams.get(name.value());
             if (stream == null) {
                 return Future.failedFuture(Problem.noStream(name));
             }
-            return store.tombstone(stream.id(), stream.chosen(), stream.createdMs())
+            return catalog.bury(stream.entry)
                     .compose(marked -> {
                         streams.remove(name.value());
-                        conflicts.remove(name);
                         count.remove(stream);
                         stream.deleted();
                         remember(name, stream.newest().ms());
                         return stream.adoption() == null ? Future.succeededFuture("") : leave(stream);
                     })
                     .compose(left -> keepers.close(stream).map(left))
-                    .compose(left -> store.remove(stream.id(), stream.stripes())
-                            .recover(failure -> {
-                                LOG.warn(
-                                        "what is left of {} is removed at the next start: {}",
-                                        stream.id(),
-                                        failure.getMessage());
-                                return Future.succeededFuture();
-                            })
-                            .map(left));
+                    .compose(left -> catalog.remove(stream.entry).map(left));
         });
     }
 
     /** See {@link dev.tidemark.stream.TakeIn#startAnew}. */
     Future<LiveStream> startAnew(LiveStream ended) {
         KeeperStream stream = (KeeperStream) ended;
-        return inTurn(stream.name(), () -> {
+        return changes.run(stream.name(), () -> {
             if (streams.get(stream.name().value()) != stream) {
                 return Future.failedFuture(stream.gone());
             }
             long nowMs = clock.wallMs();
-            StreamId past =
-                    new StreamId(pastName(stream.name(), nowMs), stream.id().generation());
-            StreamId next = new StreamId(stream.name(), Generation.adopted(random));
-            return store.fold(stream)
+            StreamName past = pastName(stream.name(), nowMs);
+            return foldAll(stream)
                     .compose(folded -> keepers.close(stream))
-                    .compose(closed -> store.rename(stream.id(), past.name(), next.generation(), nowMs))
-                    .map(renamed -> {
-                        KeeperStream fresh = successor(stream, next, nowMs, true);
-                        fresh.adoption(stream.adoption());
-                        streams.put(past.name().value(), successor(stream, past, stream.createdMs(), false));
+                    .compose(closed -> catalog.renew(stream.entry, past, nowMs))
+                    .map(renewal -> {
+                        KeeperStream fresh = stream(renewal.next(), true);
+                        streams.put(past.value(), stream(renewal.past(), false));
                         streams.put(stream.name().value(), fresh);
                         count.addAnyway(stream);
                         stream.renewed();
                         LOG.info(
                                 "the key of stream '{}' was written anew; its past is '{}'",
                                 stream.name(),
-                                past.name());
+                                past);
                         return fresh;
                     });
         });
-    }
-
-    private KeeperStream successor(KeeperStream stream, StreamId id, long createdMs, boolean isNew) {
-        return new KeeperStream(id, createdMs, isNew, stream.chosen(), stream.settings(), keepers::open, active::add);
     }
 
     /** The name of a stream's past: {@code orders@20261217T060211.123Z}, with {@code -2} and so on if that is taken. */
@@ -470,27 +380,6 @@ public final class StreamDirectory implements Streams {
         deletedAheadMs.values().removeIf(ms -> ms < nowMs);
         if (newestMs >= nowMs) {
             deletedAheadMs.put(name, newestMs);
-        }
-    }
-
-    /** Runs a change of a name after the one that is under way. */
-    private <T> Future<T> inTurn(StreamName name, Supplier<Future<T>> change) {
-        Promise<T> promise = callers.promise();
-        Future<T> result = promise.future();
-        Future<?> before = changes.put(name, result);
-        Future<?> ready = before == null ? Future.succeededFuture() : before;
-        ready.transform(decided -> run(change)).onComplete(done -> {
-            changes.remove(name, result);
-            promise.handle(done);
-        });
-        return result;
-    }
-
-    private static <T> Future<T> run(Supplier<Future<T>> change) {
-        try {
-            return change.get();
-        } catch (RuntimeException refused) {
-            return Future.failedFuture(refused);
         }
     }
 }

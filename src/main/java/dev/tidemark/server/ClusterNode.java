@@ -1,6 +1,8 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.cluster.ClusterFormat;
+import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.HeartbeatThread;
 import dev.tidemark.cluster.LocalShards;
@@ -49,6 +51,7 @@ final class ClusterNode extends Service {
 
     private final Vertx forHeartbeats;
 
+    private final ClusterFormat format;
     private final LocalShards shards;
     /** Brings the steps of a stop back from the heartbeat's thread. */
     private final CallerContext callers;
@@ -62,7 +65,8 @@ final class ClusterNode extends Service {
     ClusterNode(Vertx vertx, Vertx forHeartbeats, Configuration configuration, Clock clock) {
         super(vertx, configuration, clock);
         this.forHeartbeats = forHeartbeats;
-        shards = new NodeShards(vertx, configuration, clock).newHost();
+        format = new ClusterFormat(configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
+        shards = new NodeShards(vertx, configuration, clock).newHost(new FormatMarks(vertx, format));
         callers = CallerContext.of(vertx);
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
         steps.undoBy(shards::close);
@@ -116,6 +120,7 @@ final class ClusterNode extends Service {
                 heartbeat.probe(),
                 heartbeat.loop(),
                 clock);
+        format.seenBy(node);
         String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with " + node.shards()
                 + " shards, checksum of the secret "
                 + (configuration.get(ConfigurationKey.CLUSTER_SECRET).hashCode() & 0xffff);

@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.http.Health;
@@ -15,12 +16,13 @@ import java.util.List;
 /** Gives the shards of a node their options and their health checks. */
 record NodeShards(Vertx vertx, Configuration configuration, Clock clock) implements LocalShards.Settings {
     /** The host for them. */
-    LocalShards newHost() {
+    LocalShards newHost(FormatGate formats) {
         return new LocalShards(
                 vertx,
                 configuration.get(ConfigurationKey.DATA),
                 configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                 this,
+                formats,
                 clock);
     }
 

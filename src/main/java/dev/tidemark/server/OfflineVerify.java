@@ -1,7 +1,7 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;

@@ -86,7 +86,7 @@ final class ShardWarmUp {
         HostedShard shard = new HostedShard(
                 vertx, new ShardSettings(configuration).ofWarmUp(name, epoch), epoch, new MemoryPool(), clock);
         return (time == 1 ? Future.succeededFuture() : shard.prepare())
-                .transform(prepared -> shard.start(false))
+                .transform(prepared -> shard.start(false, format -> Future.succeededFuture()))
                 .compose(started -> listen(new NodeShards(vertx, configuration, clock), shard))
                 .compose(edges -> use(shard, edges, time == TIMES).eventually(edges::undeploy))
                 .eventually(shard::stop)

@@ -1,7 +1,7 @@
 package dev.tidemark.server;
 
-import dev.tidemark.archive.StreamRecord;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.Clock;

@@ -1,6 +1,6 @@
 package dev.tidemark.server;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;

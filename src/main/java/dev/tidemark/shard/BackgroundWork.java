@@ -2,7 +2,7 @@ package dev.tidemark.shard;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.Orphans;

@@ -1,5 +1,6 @@
 package dev.tidemark.shard;
 
+import dev.tidemark.catalog.Catalog;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.store.StreamArchive;
@@ -86,6 +87,7 @@ public final class Shard {
     private final FoldWorkers fold;
     private final ArchiveStreamStore store;
     private final AdoptedSources sources;
+    private final Catalog catalog;
     private final StreamDirectory streams;
     private final RetentionVerticle retention;
     private final StreamReads reads;
@@ -151,6 +153,7 @@ public final class Shard {
                 (stream, stripes) -> state.removed(stream, stripes, tier));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
+        catalog = new Catalog(state.records(store, tier), state.formats(), options.streams().defaults(), clock, new SecureRandom(), callers);
         streams = directory(callers);
         retention = new RetentionVerticle(
                 streams,
@@ -179,22 +182,21 @@ public final class Shard {
     private StreamDirectory directory(CallerContext callers) {
         ShardOptions.Streams rules = options.streams();
         StreamDirectory directory = new StreamDirectory(
+                catalog,
                 keepers,
-                state.records(store, tier),
+                stream -> fold.foldAll(stream).compose(folded -> state.keep(stream, folded, tier)),
                 sources,
-                rules.defaults(),
                 rules.autoCreate(),
                 rules.max(),
                 rules.perMinuteMax(),
                 clock,
-                new SecureRandom(),
                 callers);
         StreamRecords.Listing listing = state.found().listing();
-        listing.streams().forEach(store::found);
-        listing.absent().forEach(store::absent);
-        Stream.concat(listing.streams().stream(), listing.absent().stream())
-                .forEach(record ->
-                        directory.found(record.id(), record.settings(), record.createdMs(), record.adoption()));
+        listing.absent().forEach(state.found().archive()::isAbsent);
+        Stream.concat(listing.streams().stream(), listing.absent().stream()).map(catalog::found).forEach(entry -> {
+            store.found(entry);
+            directory.found(entry);
+        });
         return directory;
     }
 
@@ -219,7 +221,7 @@ public final class Shard {
     private Future<Shard> deploy() {
         Consumer<String> deployed = verticle -> steps.undoBy(() -> vertx.undeploy(verticle));
         AdoptedSources.Ports adoption = new AdoptedSources.Ports(
-                streams, new AdoptedStreams(keepers, streams, store, store), reads, trimmable, options.data());
+                streams, new AdoptedStreams(keepers, streams, catalog, store), reads, trimmable, options.data());
         steps.undoBy(lastFold::writeDown);
         steps.undoBy(keepers::stop);
         return fold.deploy(vertx, deployed)

@@ -24,12 +24,5 @@ public record KeyNote(long began, Position owed, @Nullable Position uncountedAft
 
         /** Replaces the note. It outlasts a kill, but maybe not a power loss. */
         Future<Void> note(LiveStream stream, KeyNote note);
-
-        /**
-         * Writes the ends of a stream into its record, which a tier and a backup copy.
-         *
-         * @param lostThrough end of the newest loss that no entry follows; {@link Position#ZERO} for none
-         */
-        Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough);
     }
 }

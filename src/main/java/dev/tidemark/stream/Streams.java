@@ -32,14 +32,14 @@ public interface Streams {
      *
      * @param changes new values; null resets to the default
      */
-    Future<Created> put(StreamName name, Map<Setting, @Nullable Long> changes);
+    Future<Created> put(StreamName name, Map<Setting, ?> changes);
 
     /**
      * Creates a stream that takes in what other programs write, or merges settings into one that comes from the same key.
      *
      * @param adoption the key, and the rules for trimming
      */
-    default Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, @Nullable Long> changes) {
+    default Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes) {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
     }
 

@@ -1,7 +1,8 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.CopiedPages;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -76,10 +77,10 @@ public final class Backup {
         for (String folder : gone) {
             Known known = known(new StreamObjects(folder));
             StreamRecord record =
-                    known.record == null ? null : StreamRecord.parse(StreamObjects.text(store, known.record));
+                    known.record == null ? null : RecordText.parse(StreamObjects.text(store, known.record));
             if (record != null && !record.deleted()) {
-                StreamRecord tombstone = new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
-                add(known, new StreamObjects(folder), tombstone.format());
+                StreamRecord tombstone = record.tombstone();
+                add(known, new StreamObjects(folder), RecordText.file(tombstone));
             }
         }
     }
@@ -90,7 +91,7 @@ public final class Backup {
 
     /** Stores the record of a stream, the content of its {@code stream.json}, unless the newest one is the same. */
     public void record(StreamId stream, String record) throws IOException {
-        if (!StreamRecord.parse(record).id().equals(stream)) {
+        if (!RecordText.parse(record).id().equals(stream)) {
             throw new IOException("this isn't the record of " + stream + ": it was just made anew");
         }
         Known known = known(StreamObjects.of(stream));

@@ -30,9 +30,10 @@ public final class FormatMark {
     /**
      * Marks a store. Must have returned before anything is stored in that format.
      *
-     * @param scratch a file that may be written and removed
+     * @param data a directory in which a file may be written and removed
      */
-    public static void write(ObjectStore store, int format, Path scratch) throws IOException {
+    public static void write(ObjectStore store, int format, Path data) throws IOException {
+        Path scratch = data.resolve("format.part");
         String mark = "format-" + format;
         String text = "{\"format\":" + format + ",\"id\":\"" + mark + "\",\"name\":\"" + NEEDS
                 + "\",\"shards\":0,\"redis\":\"" + mark + "\"}\n";
@@ -41,21 +42,30 @@ public final class FormatMark {
         store.putText("cluster/" + NEEDS + "_" + mark, text, scratch);
     }
 
+    /** The format of a cluster's tier, by the mark that {@link #write} makes last. */
+    public static int ofCluster(ObjectStore store) throws IOException {
+        return formatOf(store.list("cluster/"));
+    }
+
+    /** The newest format that a listing has a mark of. */
+    static int formatOf(List<ObjectStore.Stored> listing) {
+        return listing.stream()
+                .map(object -> NAME.matcher(object.name()))
+                .filter(Matcher::matches)
+                .mapToInt(mark -> Integer.parseInt(mark.group(1)))
+                .reduce(1, Math::max);
+    }
+
     /**
      * A listing without its marks.
      *
      * @throws IOException if a mark names a format that this version doesn't read
      */
     public static List<ObjectStore.Stored> checked(List<ObjectStore.Stored> listing) throws IOException {
-        List<ObjectStore.Stored> others = new ArrayList<>(listing.size());
-        for (ObjectStore.Stored object : listing) {
-            Matcher mark = NAME.matcher(object.name());
-            if (!mark.matches()) {
-                others.add(object);
-            } else if (Integer.parseInt(mark.group(1)) > StoredFormat.NEWEST) {
-                throw new IOException(StoredFormat.refusal("the copy", Integer.parseInt(mark.group(1))));
-            }
+        int format = formatOf(listing);
+        if (format > StoredFormat.newest()) {
+            throw new IOException(StoredFormat.refusal("the copy", format));
         }
-        return others;
+        return listing.stream().filter(object -> !NAME.matcher(object.name()).matches()).toList();
     }
 }

@@ -1,10 +1,11 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.Limits;
@@ -265,7 +266,7 @@ public final class Restore {
     private StreamRecord record(ObjectStore.Stored object) throws IOException {
         StreamRecord record = stored.get(object);
         if (record == null) {
-            record = StreamRecord.parse(StreamObjects.text(store, object));
+            record = RecordText.parse(StreamObjects.text(store, object));
             stored.put(object, record);
         }
         return record;

@@ -1,6 +1,6 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -61,6 +61,6 @@ public final class ShardRecords {
 
     /** Keeps the settings, because the removal from Redis needs the number of stripes. */
     private static StreamRecord tombstone(StreamRecord record) {
-        return new StreamRecord(record.id(), record.settings(), record.createdMs(), true);
+        return record.tombstone();
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.archive.data.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -208,7 +209,10 @@ public final class TierOwner {
 
     /** @throws IOException if another server has taken the tier over, or if a shard's claim is gone */
     void check() throws IOException {
-        String last = last(claims(store));
+        List<ObjectStore.Stored> listing = store.list(OWNERS);
+        // Only a later owner can have begun a format that we don't read.
+        fenced |= FormatMark.formatOf(listing) > StoredFormat.newest();
+        String last = last(FormatMark.checked(listing));
         if (last.compareTo(name) > 0) {
             fenced = true;
             throw lostTo(last);

@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +88,7 @@ final class TierRecords {
             return;
         }
         StreamObjects objects = StreamObjects.of(stream);
-        String last = has(stream) ? store(stream, new StreamRecord(stream, Map.of(), 0, true).format()) : null;
+        String last = has(stream) ? store(stream, RecordText.file(new StreamRecord(stream, Map.of(), 0, true))) : null;
         if (forGood) {
             writer.putText(ShardRecords.tombstoneOf(stream), "{}\n");
         }

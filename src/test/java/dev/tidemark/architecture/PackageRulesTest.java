@@ -84,16 +84,19 @@ class PackageRulesTest {
     static final ArchRule STREAM = mayUse("stream");
 
     @ArchTest
+    static final ArchRule CATALOG = mayUse("catalog");
+
+    @ArchTest
     static final ArchRule LIVELOG = mayUse("livelog");
 
     @ArchTest
-    static final ArchRule ARCHIVE = mayUse("archive");
+    static final ArchRule ARCHIVE = mayUse("archive", "catalog");
 
     @ArchTest
-    static final ArchRule TIER = mayUse("tier", "archive", "stream");
+    static final ArchRule TIER = mayUse("tier", "catalog", "archive", "stream");
 
     @ArchTest
-    static final ArchRule KEEPER = mayUse("keeper", "stream", "livelog");
+    static final ArchRule KEEPER = mayUse("keeper", "catalog", "stream", "livelog");
 
     @ArchTest
     static final ArchRule ADOPT = mayUse("adopt", "stream", "livelog", "keeper", "archive", "read");
@@ -115,7 +118,7 @@ class PackageRulesTest {
     static final ArchRule INGEST = mayUse("ingest", "stream");
 
     @ArchTest
-    static final ArchRule FOLD = mayUse("fold", "stream", "livelog", "archive", "keeper");
+    static final ArchRule FOLD = mayUse("fold", "catalog", "stream", "livelog", "archive", "keeper");
 
     @ArchTest
     static final ArchRule RETENTION = mayUse("retention", "stream", "fold", "keeper");
@@ -138,6 +141,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule SHARD = mayUse(
             "shard",
+"catalog",
             "stream",
             "livelog",
             "archive",
@@ -152,7 +156,7 @@ class PackageRulesTest {
 
     @ArchTest
     static final ArchRule CLUSTER =
-            mayUse("cluster", "shard", "archive", "keeper", "livelog", "tier", "http", "ingest", "read", "retention");
+            mayUse("cluster", "catalog", "shard", "archive", "keeper", "livelog", "tier", "http", "ingest", "read", "retention");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");

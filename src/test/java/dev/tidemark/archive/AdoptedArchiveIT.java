@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.ArchiveContract.ALL;
 import static dev.tidemark.archive.ArchiveContract.assertSame;
 import static dev.tidemark.archive.ArchiveContract.fold;

@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.Sample.DAY_MS;
 
 import dev.tidemark.archive.data.Disk;

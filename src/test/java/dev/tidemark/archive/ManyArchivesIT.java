@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.ArchiveContract.ALL;
 import static dev.tidemark.archive.ArchiveContract.assertSame;
 import static dev.tidemark.archive.ArchiveContract.fold;
@@ -44,7 +45,7 @@ class ManyArchivesIT {
     private StreamRecord record(String name, long generation) {
         StreamRecord record = new StreamRecord(
                 new StreamId(new StreamName(name), new Generation(generation)),
-                Map.of(Setting.STRIPES, 1L, Setting.ROLL, 1L),
+                Map.of(Setting.STRIPES, 1L, Setting.ROLL, "hourly"),
                 Sample.DAY,
                 false);
         new StreamRecords(root).create(record);

@@ -1,5 +1,7 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -43,11 +45,11 @@ class StreamRecordsIT {
                 new StreamId(new StreamName(name), new Generation(generation)),
                 Map.of(
                         Setting.STRIPES, 1L,
-                        Setting.ROLL, 1L,
+                        Setting.ROLL, "hourly",
                         Setting.LIVE_MAX_AGE, 90_000L,
                         Setting.LIVE_MAX_BYTES, Units.NONE,
                         Setting.CHUNK_MAX_BYTES, 65_536L,
-                        Setting.LATE, 1L),
+                        Setting.LATE, "refuse"),
                 createdMs,
                 false);
     }
@@ -97,7 +99,7 @@ class StreamRecordsIT {
         StreamRecord record = record("quakes", 1, 5);
         records.create(record);
         StreamRecord changed = new StreamRecord(
-                record.id(), Map.of(Setting.STRIPES, 1L, Setting.ROLL, 1L, Setting.LIVE_MAX_EVENTS, 7L), 5, false);
+                record.id(), Map.of(Setting.STRIPES, 1L, Setting.ROLL, "hourly", Setting.LIVE_MAX_EVENTS, 7L), 5, false);
         records.update(changed);
         assertEquals(List.of(changed), records.list().streams());
         StreamRecord tombstone = records.bury(changed);
@@ -122,7 +124,7 @@ class StreamRecordsIT {
         records.bury(deleted);
         Map<String, String> registry = new TreeMap<>(Map.of("foreign", "{}", "other", "not ours"));
         for (StreamRecord record : List.of(here, newer, gone, deleted)) {
-            registry.put(record.id().name().value(), record.describe());
+            registry.put(record.id().name().value(), RecordText.description(record));
         }
         StreamRecords.Listing listing = records.list().comparedWith(registry);
         assertEquals(List.of(here), listing.streams());

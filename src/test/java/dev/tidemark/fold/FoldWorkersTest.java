@@ -1,5 +1,7 @@
 package dev.tidemark.fold;
 
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.event.settings.StreamSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,7 +12,7 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.archive.Sample;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Limits;
@@ -113,10 +115,11 @@ class FoldWorkersTest {
                     (id, stripes) -> new StreamRecords(folder).remove(id)));
             await(lanes.deploy(vertx, id -> {}));
             FixedStream stream = new FixedStream(new StreamId(new StreamName("gone"), new Generation(1)), Map.of());
-            await(store.get().create(stream.id(), Map.of(), 1, null));
+            StreamRecord record = new StreamRecord(stream.id(), Map.of(), 1, false);
+await(store.get().create(entry(record)));
             await(lanes.fold(stream));
-            await(store.get().tombstone(stream.id(), Map.of(), 1));
-            await(store.get().remove(stream.id(), 1));
+            await(store.get().bury(record));
+            await(store.get().remove(record));
             for (Future<?> late : List.of(lanes.fold(stream), lanes.recover(stream, 0), lanes.requests(stream, 0))) {
                 Throwable cause = late.transform(ended -> Future.succeededFuture(ended.cause()))
                         .toCompletionStage()
@@ -132,7 +135,7 @@ class FoldWorkersTest {
                 await(vertx.undeploy(deployment));
             }
             lanes.of(stream.id()).later(1, () -> {});
-            Future<Void> created = store.get().create(stream.id(), Map.of(), 2, null);
+            Future<Void> created = store.get().create(entry(new StreamRecord(stream.id(), Map.of(), 2, false)));
             await(created.otherwiseEmpty());
             Throwable refused = created.cause();
             assertEquals(
@@ -168,9 +171,9 @@ class FoldWorkersTest {
             await(lanes.deploy(vertx, id -> {}));
             ArchiveStreamStore store = new ArchiveStreamStore(
                     archive, records, liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id));
-            store.found(record);
+            store.found(entry(record));
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
-            await(store.rename(old, past.name(), next.generation(), 2));
+            await(store.rename(record, entry(new StreamRecord(past, Map.of(), 1, false)), entry(new StreamRecord(next, Map.of(), 2, false, record.adoption()))));
             assertThrows(Problem.class, () -> store.archive(old));
             ArchiveContract.fold(store.archive(next), next.generation(), Sample.run(0, 1, 3));
             assertEquals(3, store.archive(next).events());
@@ -183,6 +186,10 @@ class FoldWorkersTest {
         assertEquals(List.of(next, past), there.stream().map(StreamRecord::id).toList());
         assertEquals(record.adoption(), there.get(0).adoption());
         assertNull(there.get(1).adoption());
+    }
+
+    private static CatalogEntry entry(StreamRecord record) {
+        return new CatalogEntry(record, StreamSettings.DEFAULT);
     }
 
     private static void await(Future<?> future) throws Exception {

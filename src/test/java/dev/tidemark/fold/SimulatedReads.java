@@ -85,7 +85,7 @@ final class SimulatedReads {
         }
 
         @Override
-        public Future<Created> put(StreamName name, Map<Setting, Long> changes) {
+        public Future<Created> put(StreamName name, Map<Setting, ?> changes) {
             throw new UnsupportedOperationException();
         }
 

@@ -97,10 +97,10 @@ final class FakeKeeper implements Streams, Appends {
     }
 
     @Override
-    public Future<Created> put(StreamName name, Map<Setting, @Nullable Long> changes) {
+    public Future<Created> put(StreamName name, Map<Setting, ?> changes) {
         Stream present = streams.get(name);
         Stream stream = present == null ? new Stream(new StreamId(name, new Generation(++generations))) : present;
-        Map<Setting, Long> values = new EnumMap<>(Setting.class);
+        Map<Setting, Object> values = new EnumMap<>(Setting.class);
         changes.forEach((setting, value) -> values.put(setting, value == null ? setting.defaultValue() : value));
         try {
             StreamSettings next = stream.settings.with(values);

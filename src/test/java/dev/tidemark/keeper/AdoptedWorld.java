@@ -1,5 +1,7 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.FakeClock;
@@ -128,12 +130,10 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     private KeeperStream stream(StreamId id) {
+        long created = createdMs.computeIfAbsent(id.generation(), first -> clock.wallMs());
         return new KeeperStream(
-                id,
-                createdMs.computeIfAbsent(id.generation(), created -> clock.wallMs()),
+                new CatalogEntry(new StreamRecord(id, chosen, created, false), StreamSettings.DEFAULT.with(chosen)),
                 !restarted,
-                chosen,
-                StreamSettings.DEFAULT.with(chosen),
                 live -> keeper.stripe(live, 0).open(),
                 changed -> {});
     }

@@ -1,5 +1,7 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
@@ -54,7 +56,7 @@ public final class KeeperWorld implements SealedChunks {
     public final FakeLiveLog liveLog = new FakeLiveLog();
     public final MemoryArchive archive = new MemoryArchive(STREAM.generation());
     private final KeeperLimits limits;
-    private final Map<Setting, Long> chosen;
+    private final Map<Setting, ?> chosen;
     private Keeper keeper;
     private KeeperStream stream;
     private IdReservation reservation;
@@ -81,15 +83,15 @@ public final class KeeperWorld implements SealedChunks {
     private @Nullable Promise<Void> heldReservation;
     private int sent;
 
-    public KeeperWorld(Map<Setting, Long> chosen) {
+    public KeeperWorld(Map<Setting, ?> chosen) {
         this(chosen, KeeperLimits.of(256 << 20, 64 << 20, 60_000));
     }
 
-    KeeperWorld(Map<Setting, Long> chosen, KeeperLimits limits) {
+    KeeperWorld(Map<Setting, ?> chosen, KeeperLimits limits) {
         this.chosen = chosen;
         this.limits = limits;
         succeeded(
-                liveLog.create(STREAM, chosen.getOrDefault(Setting.STRIPES, 1L).intValue(), "{}"));
+                liveLog.create(STREAM, StreamSettings.DEFAULT.with(chosen).stripes(), "{}"));
         boot(true);
     }
 
@@ -167,7 +169,7 @@ public final class KeeperWorld implements SealedChunks {
                 new KeeperCounters());
         StreamSettings settings = StreamSettings.DEFAULT.with(chosen);
         stream = new KeeperStream(
-                STREAM, checked.wallMs(), streamIsNew, chosen, settings, this::openStripes, changed -> {});
+                new CatalogEntry(new StreamRecord(STREAM, chosen, checked.wallMs(), false), settings), streamIsNew, this::openStripes, changed -> {});
         keeper.connect().onComplete(decided -> {});
     }
 
@@ -386,9 +388,7 @@ public final class KeeperWorld implements SealedChunks {
 
     /** The stream gets an acceptance window. */
     public void getsWindow(long ms) {
-        Map<Setting, Long> chosen = new EnumMap<>(stream.chosen());
-        chosen.put(Setting.ACCEPTANCE_WINDOW, ms);
-        stream.settings(chosen, StreamSettings.DEFAULT.with(chosen));
+        stream.apply(stream.settings().with(Map.of(Setting.ACCEPTANCE_WINDOW, ms)));
         for (int i = 0; i < stream.stripes(); i++) {
             keeper.stripe(stream, i).openWindow();
         }

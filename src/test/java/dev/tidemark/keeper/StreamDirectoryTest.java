@@ -1,5 +1,7 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,41 +18,15 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class StreamDirectoryTest {
-    private static final long HOUR_MS = 3_600_000;
-
-    private static StreamDirectory directory(Map<Setting, Long> defaults) {
+    @Test
+    void listsStreamsInPagesByTheBeginningsOfTheirNames() {
         FakeClock clock = FakeClock.atStart();
         KeeperGroup noKeepers = new KeeperGroup(
                 null, clock, 0, null, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
-        return new StreamDirectory(
-                noKeepers,
-                null,
-                NoSources.NONE,
-                StreamSettings.DEFAULT.with(defaults),
-                true,
-                1_000,
-                1_000,
-                clock,
-                new Random(1),
-                Promise::promise);
-    }
-
-    private static StreamSettings found(Map<Setting, Long> defaults, Map<Setting, Long> chosen, int conflicts) {
-        StreamDirectory directory = directory(defaults);
-        StreamName name = new StreamName("old");
-        directory.found(new StreamId(name, new Generation(1)), chosen, 0, null);
-        assertEquals(
-                conflicts,
-                directory.conflicts().size(),
-                () -> directory.conflicts().toString());
-        return directory.view().iterator().next().settings();
-    }
-
-    @Test
-    void listsStreamsInPagesByTheBeginningsOfTheirNames() {
-        StreamDirectory directory = directory(Map.of());
+        StreamDirectory directory = new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
         for (String name : List.of("b", "a/1", "é", "a", "c")) {
-            directory.found(new StreamId(new StreamName(name), new Generation(1)), Map.of(), 0, null);
+            StreamId id = new StreamId(new StreamName(name), new Generation(1));
+            directory.found(new CatalogEntry(new StreamRecord(id, Map.of(), 0, false), StreamSettings.DEFAULT));
         }
         List<String> all = List.of("");
         assertEquals(List.of("a", "a/1"), names(directory, all, "", 2));
@@ -70,28 +46,5 @@ class StreamDirectoryTest {
         return directory.list(prefixes, after, limit).stream()
                 .map(stream -> stream.name().value())
                 .toList();
-    }
-
-    @Test
-    void defaultsThatContradictWhatAStreamChoseDontHoldForItAndStopNothing() {
-        Map<Setting, Long> shortLived = Map.of(Setting.LIVE_MAX_AGE, 60_000L);
-        StreamSettings window = found(shortLived, Map.of(Setting.ACCEPTANCE_WINDOW, HOUR_MS), 1);
-        assertEquals(HOUR_MS, window.acceptanceWindowMs());
-        assertTrue(window.liveMaxAgeMs() >= HOUR_MS + window.chunkDurationMs());
-
-        Map<Setting, Long> longWindow = Map.of(Setting.ACCEPTANCE_WINDOW, HOUR_MS / 2);
-        StreamSettings young = found(longWindow, Map.of(Setting.LIVE_MAX_AGE, 10_000L), 1);
-        assertEquals(10_000, young.liveMaxAgeMs());
-        assertEquals(9_000, young.acceptanceWindowMs());
-
-        StreamSettings archived = found(Map.of(), Map.of(Setting.ARCHIVE_MAX_AGE, HOUR_MS / 2), 1);
-        assertEquals(HOUR_MS / 2, archived.archiveMaxAgeMs());
-        assertEquals(HOUR_MS / 2, archived.liveMaxAgeMs());
-    }
-
-    @Test
-    void settingsThatAgreeWithTheDefaultsHoldAsTheyAre() {
-        StreamSettings settings = found(Map.of(), Map.of(Setting.LIVE_MAX_AGE, 10_000L), 0);
-        assertEquals(StreamSettings.DEFAULT.with(Map.of(Setting.LIVE_MAX_AGE, 10_000L)), settings);
     }
 }

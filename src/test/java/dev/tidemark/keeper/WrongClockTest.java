@@ -49,7 +49,7 @@ class WrongClockTest {
 
     @Test
     void trueTimesAreTakenAsLateWhileTheIdsOfAStreamAreAheadOfTheClock() {
-        KeeperWorld world = new KeeperWorld(Map.of(Setting.ACCEPTANCE_WINDOW, 1_000L, Setting.LATE, 1L));
+        KeeperWorld world = new KeeperWorld(Map.of(Setting.ACCEPTANCE_WINDOW, 1_000L, Setting.LATE, "refuse"));
         world.clock.stepMs(2 * HOUR_MS);
         world.killAndRestart(0);
         world.open();
@@ -103,7 +103,7 @@ class WrongClockTest {
     @Test
     void aKillAfterTheClockWasAheadLeavesNoTraceInAStreamThatStoredNothingThen() {
         for (long windowMs : new long[] {0, 1_000}) {
-            KeeperWorld world = new KeeperWorld(Map.of(Setting.ACCEPTANCE_WINDOW, windowMs, Setting.LATE, 1L));
+            KeeperWorld world = new KeeperWorld(Map.of(Setting.ACCEPTANCE_WINDOW, windowMs, Setting.LATE, "refuse"));
             succeeded(world.append(1));
             killAhead(world, () -> {});
             world.killAndRestart(0);

@@ -1,5 +1,8 @@
 package dev.tidemark.read;
 
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -26,7 +29,7 @@ import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.NoSources;
 import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -109,17 +112,17 @@ class HungKeeperTest {
                 reservation,
                 KeeperLimits.of(256 << 20, 64 << 20, 60_000),
                 new MemoryPool());
+        CallerContext callers = CallerContext.of(vertx);
         directory = new StreamDirectory(
+                new Catalog(new Store(), null, StreamSettings.DEFAULT, clock, new Random(), callers),
                 keepers,
-                new Store(),
+                live -> Future.succeededFuture(),
                 NoSources.NONE,
-                StreamSettings.DEFAULT,
                 true,
                 STREAMS_MAX,
                 Integer.MAX_VALUE,
                 clock,
-                new Random(),
-                CallerContext.of(vertx));
+                callers);
         done(keepers.start());
         stream = done(directory.put(new StreamName("four"), Map.of(Setting.STRIPES, 4L))).stream();
         MemoryArchive archive = new MemoryArchive(stream.id().generation());
@@ -144,36 +147,29 @@ class HungKeeperTest {
         done(vertx.close());
     }
 
-    private final class Store implements StreamStore {
+    private final class Store implements RecordStore {
         @Override
-        public Future<Void> create(
-                StreamId id, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-            return liveLog.create(id, settings.getOrDefault(Setting.STRIPES, 1L).intValue(), "{}");
+        public Future<Void> create(CatalogEntry created) {
+            return liveLog.create(created.id(), created.record().stripes(), "{}");
         }
 
         @Override
-        public Future<Void> update(
-                StreamId id, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
+        public Future<Void> replace(StreamRecord record) {
             return Future.succeededFuture();
         }
 
         @Override
-        public Future<Position> fold(LiveStream live) {
-            return Future.succeededFuture(Position.ZERO);
-        }
-
-        @Override
-        public Future<Void> rename(StreamId from, StreamName to, Generation next, long nowMs) {
+        public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
             return Future.succeededFuture();
         }
 
         @Override
-        public Future<Void> tombstone(StreamId id, Map<Setting, Long> settings, long createdMs) {
+        public Future<Void> bury(StreamRecord record) {
             return Future.succeededFuture();
         }
 
         @Override
-        public Future<Void> remove(StreamId id, int stripes) {
+        public Future<Void> remove(StreamRecord record) {
             return Future.succeededFuture();
         }
     }

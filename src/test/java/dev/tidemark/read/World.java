@@ -558,7 +558,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     }
 
     @Override
-    public Future<Created> put(StreamName name, Map<Setting, @Nullable Long> changes) {
+    public Future<Created> put(StreamName name, Map<Setting, ?> changes) {
         throw new UnsupportedOperationException();
     }
 

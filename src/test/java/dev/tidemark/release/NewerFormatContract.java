@@ -1,5 +1,12 @@
 package dev.tidemark.release;
 
+import dev.tidemark.server.Api;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.tidemark.server.Signals;
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -23,7 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A build refuses each place that is marked with a newer format, and changes nothing there. */
 abstract class NewerFormatContract {
-    private static final int NEWER = StoredFormat.NEWEST + 1;
+    private static final int NEWER = StoredFormat.newest() + 1;
+    static final ConditionFactory SOON = Awaitility.await().atMost(Duration.ofMinutes(1));
+    /** One stream of each shard. */
+    static final List<String> STREAMS = List.of("a", "b");
+    private static final String NEW_SETTING = "{\"late\":\"refuse\"}";
 
     @TempDir
     Path work;
@@ -40,7 +51,7 @@ abstract class NewerFormatContract {
     }
 
     void mark(Path store) throws IOException {
-        FormatMark.write(StoreUrl.parse(store.toUri().toString()).open(), NEWER, work.resolve("scratch"));
+        FormatMark.write(StoreUrl.parse(store.toUri().toString()).open(), NEWER, work);
     }
 
     static List<String> files(Path folder) throws IOException {
@@ -97,5 +108,83 @@ abstract class NewerFormatContract {
             Map<String, String> settings = Release.ofNode(tier, empty.port(), TestJvms.freePort());
             assertRefused("cluster", tier, "node", settings, "serve", "--port", "0", "--take-prefix");
         }
+    }
+
+    ServerProcess node(String jar, String name, RedisProcess redis) throws IOException {
+        Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
+        ServerProcess node = ServerProcess.launchJar(jar, work.resolve(name), settings, "serve", "--port", "0");
+        node.awaitReady();
+        return node;
+    }
+
+    static boolean serves(ServerProcess node, int shards) {
+        return node.api().get("/metrics").text().contains("\ntidemark_cluster_shards " + shards);
+    }
+
+    @Test
+    void aServerMarksItsDirectoryAndItsTierBeforeItStoresANewerSetting() throws IOException {
+        Path tier = work.resolve("next-tier");
+        Map<String, String> settings = Release.withTier(tier);
+        try (ServerProcess next = ServerProcess.launchJar(NextBuild.jar(work), work.resolve("next"), settings, "serve", "--port", "0")) {
+            assertEquals(201, next.api().append("a", List.of("1")).status());
+            assertFalse(isMarked(tier));
+            assertEquals(201, next.api().put("b", NEW_SETTING).status());
+            next.terminate();
+            next.assertCleanLog();
+        }
+        assertRefused("data", work.resolve("next/archive"), "next", settings, "serve", "--port", "0");
+        assertRefused("copy", tier, "new", settings, "serve", "--port", "0");
+    }
+
+    private static boolean isMarked(Path tier) {
+        return Files.exists(tier.resolve("s/!needs-a-newer-version"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClusterStoresANewerSettingOnlyWithoutOlderNodesAndAPausedOneGetsNoShardBack(boolean redisIsEmptied) throws Exception {
+        Path tier = work.resolve("mixed");
+        String nextJar = NextBuild.jar(work);
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis)) {
+            STREAMS.forEach(stream -> old.api().append(stream, List.of("1")));
+            String ofNext;
+            try (ServerProcess next = node(nextJar, "next", redis)) {
+                SOON.until(() -> serves(next, 1) && serves(old, 1));
+                // The older node takes the setting for its own stream, because it knows it.
+                ofNext = next.api().put("a", NEW_SETTING).status() == 200 ? "b" : "a";
+                Api.Answer refused = next.api().put(ofNext, NEW_SETTING);
+                assertEquals(409, refused.status());
+                assertTrue(refused.text().contains("reads only format " + (NEWER - 1)), refused::text);
+                assertEquals("rescue", late(next, ofNext));
+                assertFalse(isMarked(tier) || isMarked(tier.resolve("shard-0")));
+
+                Signals.send("STOP", old.pid());
+                SOON.until(() -> next.api().put(ofNext, NEW_SETTING).status() == 200);
+                assertTrue(serves(next, 2));
+                STREAMS.forEach(stream -> assertEquals(200, next.api().fold(stream).status()));
+            }
+            if (redisIsEmptied) {
+                redis.ask("FLUSHALL");
+            }
+            List<String> before = files(tier);
+            Signals.send("CONT", old.pid());
+            SOON.until(() -> List.of("shard 0 didn't start", "shard 1 didn't start").stream()
+                    .allMatch(text -> old.log().stream().anyMatch(line -> line.contains(text))));
+            assertTrue(serves(old, 0));
+            assertEquals(before, files(tier));
+
+            try (ServerProcess again = node(nextJar, "again", redis)) {
+                SOON.until(() -> serves(again, 2));
+                assertEquals("refuse", late(again, ofNext));
+                for (String stream : STREAMS) {
+                    assertEquals(1, again.api().lines(Api.stream(stream) + "/events?limit=1").get(0).getInteger("data"));
+                }
+            }
+        }
+    }
+
+    private static String late(ServerProcess node, String stream) {
+        return node.api().get(Api.stream(stream)).json().getJsonObject("settings").getString("late");
     }
 }

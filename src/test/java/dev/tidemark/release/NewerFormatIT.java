@@ -12,6 +12,6 @@ class NewerFormatIT extends NewerFormatContract {
 
     @Override
     String reason(String place) {
-        return "has format " + (StoredFormat.NEWEST + 1) + ", and this version of Tidemark reads";
+        return "has format " + (StoredFormat.newest() + 1) + ", and this version of Tidemark reads";
     }
 }

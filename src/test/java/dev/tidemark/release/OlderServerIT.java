@@ -23,10 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The first release knows no marks of formats, and must be kept out by them all the same. {@code .ci/long} builds its jar. */
 @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
 class OlderServerIT extends NewerFormatContract {
-    private static final ConditionFactory SOON = Awaitility.await().atMost(Duration.ofMinutes(1));
-    /** One stream of each shard. */
-    private static final List<String> STREAMS = List.of("a", "b");
-
     @Override
     String jar() {
         return System.getProperty("tidemark.release.jar");
@@ -39,17 +35,6 @@ class OlderServerIT extends NewerFormatContract {
             case "cluster" -> "belongs to the cluster 'needs-a-newer-version'";
             default -> "format";
         };
-    }
-
-    private ServerProcess node(String jar, String name, RedisProcess redis) throws IOException {
-        Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
-        ServerProcess node = ServerProcess.launchJar(jar, work.resolve(name), settings, "serve", "--port", "0");
-        node.awaitReady();
-        return node;
-    }
-
-    private static boolean serves(ServerProcess node, int shards) {
-        return node.api().get("/metrics").text().contains("\ntidemark_cluster_shards " + shards);
     }
 
     @Test
@@ -66,33 +51,6 @@ class OlderServerIT extends NewerFormatContract {
             for (String stream : STREAMS) {
                 assertEquals(List.of("1", "2"), old.api().payloads(Api.stream(stream) + "/events"));
             }
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aNodeThatWasPausedWhileTheTierWasMarkedGetsNoShardBack(boolean redisIsEmptied) throws Exception {
-        Path tier = work.resolve("mixed");
-        try (RedisProcess redis = RedisProcess.start();
-                ServerProcess old = node(jar(), "old", redis)) {
-            STREAMS.forEach(stream -> old.api().append(stream, List.of("1")));
-            Signals.send("STOP", old.pid());
-            try (ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
-                SOON.until(() -> serves(present, 2));
-            }
-            for (Path store : List.of(tier, tier.resolve("shard-0"), tier.resolve("shard-1"))) {
-                mark(store);
-            }
-            if (redisIsEmptied) {
-                redis.ask("FLUSHALL");
-            }
-            List<String> before = files(tier);
-            Signals.send("CONT", old.pid());
-
-            SOON.until(() -> List.of("shard 0 didn't start", "shard 1 didn't start").stream()
-                    .allMatch(text -> old.log().stream().anyMatch(line -> line.contains(text))));
-            assertTrue(serves(old, 0));
-            assertEquals(before, files(tier));
         }
     }
 }

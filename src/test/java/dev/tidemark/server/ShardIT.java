@@ -113,7 +113,7 @@ class ShardIT {
                             data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
             node = new NodeShards(vertx, configuration, clock);
-            shards = node.newHost();
+            shards = node.newHost(format -> Future.succeededFuture());
             hosts.add(shards);
         }
 

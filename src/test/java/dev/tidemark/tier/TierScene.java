@@ -5,7 +5,7 @@ import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.Sample;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;

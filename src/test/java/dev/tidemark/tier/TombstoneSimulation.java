@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
@@ -87,7 +88,7 @@ final class TombstoneSimulation implements Simulation {
         redis.put(id, record);
         served.add(id);
         if (random.nextBoolean()) {
-            var unused = objects.records.store(id, record.format());
+            var unused = objects.records.store(id, RecordText.file(record));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.tidemark.archive.check;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
@@ -81,7 +81,7 @@ public final class ArchiveCheck implements AutoCloseable {
     public static ArchiveCheck of(Path root, StreamRecord record) {
         ArchiveFolder folder = new ArchiveFolder(
                 Archive.folderOf(root, record.id()),
-                record.rollFiles(),
+                RollFiles.of(record.fixed().roll()),
                 record.id().generation());
         return new ArchiveCheck(folder, Archive.EXCERPT_BYTES_CEILING, ProvenEnd.ofMarker(folder.path()), null);
     }

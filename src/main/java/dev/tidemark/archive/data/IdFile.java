@@ -48,7 +48,7 @@ record IdFile(String id, int format) {
             throw new IOException(file + " doesn't hold an id; it was changed from outside");
         }
         int format = text.group(2) == null ? 1 : Integer.parseInt(text.group(2));
-        if (format > StoredFormat.NEWEST) {
+        if (format > StoredFormat.newest()) {
             throw new IOException(StoredFormat.refusal("it", format));
         }
         return new IdFile(text.group(1), format);

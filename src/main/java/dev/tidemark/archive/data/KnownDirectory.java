@@ -1,7 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.store;
 
+import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
@@ -7,7 +8,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.check.ProvenEnd;
@@ -86,8 +87,8 @@ public final class StreamArchive implements ArchiveAppender {
         this.archive = archive;
         id = record.id();
         lostEnd = LostEnd.recorded(record.lostThrough());
-        stripe = record.fixed().stripes() == 1 ? 0 : -1;
-        folder = new ArchiveFolder(path, record.rollFiles(), id.generation());
+        stripe = record.stripes() == 1 ? 0 : -1;
+        folder = new ArchiveFolder(path, RollFiles.of(record.fixed().roll()), id.generation());
         directory = new KnownDirectory(path, id);
         files = new OpenFiles(this, archive, folder);
         writer = new SliceWriter(files, archive, folder);

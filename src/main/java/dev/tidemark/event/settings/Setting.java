@@ -6,7 +6,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One setting of a stream: its name, the form of its value, what is allowed and the built-in default. */
+/**
+ * One setting of a stream: its name, the form of its value, what is allowed and the built-in default. The value of a choice is a
+ * {@link String}. The others are {@link Long}s: a count, milliseconds, bytes, or {@link Units#NONE}.
+ */
 public enum Setting {
     LIVE_MAX_EVENTS("live_max_events", Form.COUNT, 100_000, 1, 1_000_000_000L, true),
     LIVE_MAX_AGE("live_max_age", Form.DURATION, 3_600_000, 1, Setting.CENTURY_MS, true),
@@ -17,11 +20,11 @@ public enum Setting {
     CHUNK_MAX_EVENTS("chunk_max_events", Form.COUNT, 8_192, 1, 65_536, false),
     CHUNK_MAX_BYTES("chunk_max_bytes", Form.SIZE, 256 << 10, 1 << 10, 256 << 10, false),
     ACCEPTANCE_WINDOW("acceptance_window", Form.DURATION, 0, 0, 86_400_000, false),
-    LATE("late", Form.CHOICE, 0, 0, 1, false, "rescue", "refuse"),
+    LATE("late", "rescue", "refuse"),
     FUTURE_TOLERANCE("future_tolerance", Form.DURATION, 600_000, 0, Setting.CENTURY_MS, false),
     TAIL_CAPACITY("tail_capacity", Form.COUNT, 65_536, 1, 10_000_000, false),
     STRIPES("stripes", Form.COUNT, 1, 1, Setting.STRIPES_MAX, false),
-    ROLL("roll", Form.CHOICE, 0, 0, 1, false, "daily", "hourly");
+    ROLL("roll", "daily", "hourly");
 
     /** Forms of a value. */
     public enum Form {
@@ -38,21 +41,30 @@ public enum Setting {
 
     private final String key;
     private final Form form;
-    private final long defaultValue;
+    private final Object defaultValue;
     private final long min;
     private final long max;
     private final boolean noneAllowed;
 
     private final List<String> choices;
 
-    Setting(String key, Form form, long defaultValue, long min, long max, boolean noneAllowed, String... choices) {
+    Setting(String key, Form form, long defaultValue, long min, long max, boolean noneAllowed) {
+        this(key, form, defaultValue, min, max, noneAllowed, List.of());
+    }
+
+    /** A choice among words. The first one is the default. */
+    Setting(String key, String... choices) {
+        this(key, Form.CHOICE, choices[0], 0, 0, false, List.of(choices));
+    }
+
+    Setting(String key, Form form, Object defaultValue, long min, long max, boolean noneAllowed, List<String> choices) {
         this.key = key;
         this.form = form;
         this.defaultValue = defaultValue;
         this.min = min;
         this.max = max;
         this.noneAllowed = noneAllowed;
-        this.choices = List.of(choices);
+        this.choices = choices;
     }
 
     /** The setting of that name, or null. */
@@ -79,7 +91,7 @@ public enum Setting {
         return key;
     }
 
-    public long defaultValue() {
+    public Object defaultValue() {
         return defaultValue;
     }
 
@@ -89,12 +101,12 @@ public enum Setting {
     }
 
     /**
-     * The value as a number: count, milliseconds, bytes, index of the choice, or {@link Units#NONE}.
+     * The value of what a user wrote.
      *
      * @param written a {@link String} or a {@link Number}
      * @throws IllegalArgumentException naming the setting, what is wrong and what is allowed
      */
-    public long parse(Object written) {
+    public Object parse(Object written) {
         try {
             return read(written);
         } catch (IllegalArgumentException e) {
@@ -103,7 +115,7 @@ public enum Setting {
     }
 
     /** Like {@link #parse}, but errors don't name the setting. */
-    public long read(Object written) {
+    public Object read(Object written) {
         String text = String.valueOf(written);
         if (noneAllowed && text.equals("none")) {
             return Units.NONE;
@@ -111,12 +123,15 @@ public enum Setting {
         if (form != Form.COUNT && !(written instanceof String)) {
             throw wrong(text, "has no unit");
         }
-        long value = switch (form) {
-            case COUNT -> parseCount(text);
-            case DURATION -> Units.parseDurationMs(text);
-            case SIZE -> Units.parseSizeBytes(text);
+        return switch (form) {
+            case COUNT -> inRange(text, parseCount(text));
+            case DURATION -> inRange(text, Units.parseDurationMs(text));
+            case SIZE -> inRange(text, Units.parseSizeBytes(text));
             case CHOICE -> parseChoice(text);
         };
+    }
+
+    private long inRange(String text, long value) {
         if (value < min || value > max) {
             throw wrong(text, "is out of range");
         }
@@ -136,25 +151,23 @@ public enum Setting {
         return Long.parseLong(text);
     }
 
-    private long parseChoice(String text) {
-        int index = choices.indexOf(text);
-        if (index < 0) {
+    private String parseChoice(String text) {
+        if (!choices.contains(text)) {
             throw new IllegalArgumentException(
                     "'" + Problem.quote(text) + "' isn't one of " + String.join(", ", choices));
         }
-        return index;
+        return text;
     }
 
     /** The value as users write it: a {@link Long} for counts, else a {@link String}. */
-    public Object format(long value) {
-        if (value == Units.NONE) {
+    public Object format(Object value) {
+        if (value.equals(Units.NONE)) {
             return "none";
         }
         return switch (form) {
-            case COUNT -> (Object) value;
-            case DURATION -> Units.formatDuration(value);
-            case SIZE -> Units.formatSize(value);
-            case CHOICE -> choices.get((int) value);
+            case COUNT, CHOICE -> value;
+            case DURATION -> Units.formatDuration((Long) value);
+            case SIZE -> Units.formatSize((Long) value);
         };
     }
 }

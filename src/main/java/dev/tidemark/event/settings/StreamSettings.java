@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param values the value of every setting, as {@link Setting#parse} gives it
  */
-public record StreamSettings(Map<Setting, Long> values) {
+public record StreamSettings(Map<Setting, Object> values) {
     /** Lengths of time that one archive file covers. */
     public enum Roll {
         DAILY,
@@ -28,9 +28,9 @@ public record StreamSettings(Map<Setting, Long> values) {
     /** @throws IllegalArgumentException naming the setting that contradicts others */
     public StreamSettings {
         values = Collections.unmodifiableMap(new EnumMap<>(values));
-        long liveMs = valueOf(values, Setting.LIVE_MAX_AGE);
-        long archiveMs = valueOf(values, Setting.ARCHIVE_MAX_AGE);
-        long reachMs = valueOf(values, Setting.CHUNK_DURATION) + valueOf(values, Setting.ACCEPTANCE_WINDOW);
+        long liveMs = number(values, Setting.LIVE_MAX_AGE);
+        long archiveMs = number(values, Setting.ARCHIVE_MAX_AGE);
+        long reachMs = number(values, Setting.CHUNK_DURATION) + number(values, Setting.ACCEPTANCE_WINDOW);
         if (liveMs < reachMs) {
             throw new IllegalArgumentException("live_max_age is " + Setting.LIVE_MAX_AGE.format(liveMs)
                     + "; it can't be below chunk_duration + acceptance_window = " + Units.formatDuration(reachMs));
@@ -46,8 +46,8 @@ public record StreamSettings(Map<Setting, Long> values) {
      *
      * @throws IllegalArgumentException naming the setting, what is wrong and what is allowed
      */
-    public StreamSettings with(Map<Setting, Long> changes) {
-        Map<Setting, Long> changed = new EnumMap<>(values);
+    public StreamSettings with(Map<Setting, ?> changes) {
+        Map<Setting, Object> changed = new EnumMap<>(values);
         changed.putAll(changes);
         return new StreamSettings(changed);
     }
@@ -58,19 +58,25 @@ public record StreamSettings(Map<Setting, Long> values) {
      *
      * @throws IllegalArgumentException if the replaced ones contradict each other
      */
-    public StreamSettings givingWayTo(Map<Setting, Long> chosen) {
+    public StreamSettings givingWayTo(Map<Setting, ?> chosen) {
         long most = Math.min(
-                chosen.getOrDefault(Setting.LIVE_MAX_AGE, Long.MAX_VALUE),
-                chosen.getOrDefault(Setting.ARCHIVE_MAX_AGE, Long.MAX_VALUE));
-        Map<Setting, Long> fitting = new EnumMap<>(chosen);
-        long chunkMsMax = Math.max(1, most - chosen.getOrDefault(Setting.ACCEPTANCE_WINDOW, 0L));
-        long chunkMs = fitting.computeIfAbsent(Setting.CHUNK_DURATION, setting -> Math.min(value(setting), chunkMsMax));
-        long windowMs = fitting.computeIfAbsent(
-                Setting.ACCEPTANCE_WINDOW, setting -> Math.min(value(setting), Math.max(0, most - chunkMs)));
-        long liveMs = fitting.computeIfAbsent(
-                Setting.LIVE_MAX_AGE, setting -> Math.max(chunkMs + windowMs, Math.min(value(setting), most)));
-        fitting.putIfAbsent(Setting.ARCHIVE_MAX_AGE, Math.max(value(Setting.ARCHIVE_MAX_AGE), liveMs));
+                numberOr(chosen, Setting.LIVE_MAX_AGE, Long.MAX_VALUE),
+                numberOr(chosen, Setting.ARCHIVE_MAX_AGE, Long.MAX_VALUE));
+        long chunkMsMax = Math.max(1, most - numberOr(chosen, Setting.ACCEPTANCE_WINDOW, 0));
+        long chunkMs = numberOr(chosen, Setting.CHUNK_DURATION, Math.min(chunkDurationMs(), chunkMsMax));
+        long windowMs = numberOr(chosen, Setting.ACCEPTANCE_WINDOW, Math.min(acceptanceWindowMs(), Math.max(0, most - chunkMs)));
+        long liveMs = numberOr(chosen, Setting.LIVE_MAX_AGE, Math.max(chunkMs + windowMs, Math.min(liveMaxAgeMs(), most)));
+        Map<Setting, Object> fitting = new EnumMap<>(Setting.class);
+        fitting.put(Setting.CHUNK_DURATION, chunkMs);
+        fitting.put(Setting.ACCEPTANCE_WINDOW, windowMs);
+        fitting.put(Setting.LIVE_MAX_AGE, liveMs);
+        fitting.put(Setting.ARCHIVE_MAX_AGE, Math.max(archiveMaxAgeMs(), liveMs));
+        fitting.putAll(chosen);
         return with(fitting);
+    }
+
+    private static long numberOr(Map<Setting, ?> chosen, Setting setting, long otherwise) {
+        return chosen.containsKey(setting) ? number(chosen, setting) : otherwise;
     }
 
     /**
@@ -80,7 +86,7 @@ public record StreamSettings(Map<Setting, Long> values) {
      */
     public void checkChange(StreamSettings next) {
         for (Setting setting : Setting.values()) {
-            if (setting.fixedAtCreation() && value(setting) != next.value(setting)) {
+            if (setting.fixedAtCreation() && !value(setting).equals(next.value(setting))) {
                 throw new Problem(
                                 Problem.Kind.CONFLICT,
                                 setting.key() + " is " + setting.format(value(setting))
@@ -91,32 +97,36 @@ public record StreamSettings(Map<Setting, Long> values) {
     }
 
     /** The value as {@link Setting#parse} gives it. */
-    public long value(Setting setting) {
-        return valueOf(values, setting);
-    }
-
-    private static long valueOf(Map<Setting, Long> values, Setting setting) {
+    public Object value(Setting setting) {
         return Objects.requireNonNull(values.get(setting), setting.key());
     }
 
+    private long number(Setting setting) {
+        return number(values, setting);
+    }
+
+    private static long number(Map<Setting, ?> values, Setting setting) {
+        return (Long) Objects.requireNonNull(values.get(setting), setting.key());
+    }
+
     public long liveMaxEvents() {
-        return value(Setting.LIVE_MAX_EVENTS);
+        return number(Setting.LIVE_MAX_EVENTS);
     }
 
     public long liveMaxAgeMs() {
-        return value(Setting.LIVE_MAX_AGE);
+        return number(Setting.LIVE_MAX_AGE);
     }
 
     public long liveMaxBytes() {
-        return value(Setting.LIVE_MAX_BYTES);
+        return number(Setting.LIVE_MAX_BYTES);
     }
 
     public long archiveMaxAgeMs() {
-        return value(Setting.ARCHIVE_MAX_AGE);
+        return number(Setting.ARCHIVE_MAX_AGE);
     }
 
     public long archiveMaxBytes() {
-        return value(Setting.ARCHIVE_MAX_BYTES);
+        return number(Setting.ARCHIVE_MAX_BYTES);
     }
 
     /** True if the archive's oldest files may be removed. */
@@ -125,15 +135,15 @@ public record StreamSettings(Map<Setting, Long> values) {
     }
 
     public long chunkDurationMs() {
-        return value(Setting.CHUNK_DURATION);
+        return number(Setting.CHUNK_DURATION);
     }
 
     public int chunkMaxEvents() {
-        return (int) value(Setting.CHUNK_MAX_EVENTS);
+        return (int) number(Setting.CHUNK_MAX_EVENTS);
     }
 
     public int chunkMaxBytes() {
-        return (int) value(Setting.CHUNK_MAX_BYTES);
+        return (int) number(Setting.CHUNK_MAX_BYTES);
     }
 
     /**
@@ -145,27 +155,27 @@ public record StreamSettings(Map<Setting, Long> values) {
     }
 
     public long acceptanceWindowMs() {
-        return value(Setting.ACCEPTANCE_WINDOW);
+        return number(Setting.ACCEPTANCE_WINDOW);
     }
 
     public boolean refusesLate() {
-        return value(Setting.LATE) == 1;
+        return value(Setting.LATE).equals("refuse");
     }
 
     public long futureToleranceMs() {
-        return value(Setting.FUTURE_TOLERANCE);
+        return number(Setting.FUTURE_TOLERANCE);
     }
 
     public int tailCapacity() {
-        return (int) value(Setting.TAIL_CAPACITY);
+        return (int) number(Setting.TAIL_CAPACITY);
     }
 
     public int stripes() {
-        return (int) value(Setting.STRIPES);
+        return (int) number(Setting.STRIPES);
     }
 
     public Roll roll() {
-        return Roll.values()[(int) value(Setting.ROLL)];
+        return value(Setting.ROLL).equals("hourly") ? Roll.HOURLY : Roll.DAILY;
     }
 
     /** All settings as users write them, in the order of {@link Setting}. */

@@ -128,7 +128,7 @@ public final class AcceptanceWindow {
         String oldest = settings.refusesLate() ? text(frontier.openFromMs()) : "0001-01-01T00:00:00Z";
         String detail = "event time " + text(event.time()) + (future ? " is too far ahead" : " is too late")
                 + "; accepted is " + oldest + " to " + text(newest) + " (" + setting.key() + " is "
-                + Units.formatDuration(settings.value(setting))
+                + setting.format(settings.value(setting))
                 + (future ? "" : ", late is refuse; ?late=rescue stores it and marks it late") + ")";
         return new Problem(Problem.Kind.TIME_REFUSED, detail)
                 .with("lines", lines)

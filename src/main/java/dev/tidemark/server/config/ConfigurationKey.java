@@ -25,7 +25,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     static final String ENVIRONMENT_PREFIX = "TIDEMARK_";
 
     private static final List<ConfigurationKey<?>> TABLE = new ArrayList<>();
-    private static final Map<Setting, ConfigurationKey<Long>> STREAM_DEFAULTS = new EnumMap<>(Setting.class);
+    private static final Map<Setting, ConfigurationKey<Object>> STREAM_DEFAULTS = new EnumMap<>(Setting.class);
 
     private static final String HOST_NAME = "[A-Za-z0-9._:-]{1,253}";
     private static final String REDIS_SCHEMES = "redis://, rediss://, redis+sentinel://, redis+cluster:// or unix://";
@@ -332,7 +332,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     }
 
     /** The key of a setting's default for streams that don't set it. */
-    public static ConfigurationKey<Long> streamDefault(Setting setting) {
+    public static ConfigurationKey<Object> streamDefault(Setting setting) {
         return Objects.requireNonNull(STREAM_DEFAULTS.get(setting), setting.key());
     }
 

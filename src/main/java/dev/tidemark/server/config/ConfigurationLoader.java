@@ -154,7 +154,7 @@ public final class ConfigurationLoader {
     }
 
     private StreamSettings buildStreamDefaults() {
-        Map<Setting, Long> values = new EnumMap<>(Setting.class);
+        Map<Setting, Object> values = new EnumMap<>(Setting.class);
         for (Setting setting : Setting.values()) {
             values.put(setting, value(ConfigurationKey.streamDefault(setting)));
         }

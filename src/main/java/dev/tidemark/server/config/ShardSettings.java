@@ -1,5 +1,6 @@
 package dev.tidemark.server.config;
 
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.livelog.LiveLogKeys;
@@ -44,7 +45,7 @@ public final class ShardSettings {
      * can't be lost, and is new for each owner.
      */
     public ShardOptions ofNode(int shard, long epoch) {
-        String name = "shard-" + shard;
+        String name = LocalShards.folder(shard);
         return hosted(
                 get(ConfigurationKey.DATA).resolve(name).resolve(Long.toString(epoch)),
                 get(ConfigurationKey.STREAMS_AUTO_CREATE),

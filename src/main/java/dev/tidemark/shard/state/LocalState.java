@@ -1,5 +1,8 @@
 package dev.tidemark.shard.state;
 
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
@@ -7,7 +10,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.ShardOptions;
@@ -29,8 +32,15 @@ public final class LocalState implements ShardState {
 
     private final Vertx vertx;
     private final Found found;
+    private final FormatGate formats;
 
-    private LocalState(Vertx vertx, Found found) {
+    private LocalState(Vertx vertx, Found found, TierSync.@Nullable Options tier) {
+        formats = new FormatMarks(vertx, format -> {
+            found.data().mark(format);
+            if (tier != null) {
+                FormatMark.write(tier.url().open(), format, found.data().path());
+            }
+        });
         this.vertx = vertx;
         this.found = found;
     }
@@ -61,7 +71,7 @@ public final class LocalState implements ShardState {
                                     null,
                                     Evidence.Claims.NONE)));
                 })
-                .map(found -> new LocalState(vertx, found));
+                .map(found -> new LocalState(vertx, found, options.tier()));
     }
 
     /**
@@ -107,8 +117,13 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
+    public RecordStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
         return onDisk;
+    }
+
+    @Override
+    public FormatGate formats() {
+        return formats;
     }
 
     /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */

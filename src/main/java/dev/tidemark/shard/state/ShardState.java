@@ -1,5 +1,6 @@
 package dev.tidemark.shard.state;
 
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
@@ -8,7 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.TierOwner;
@@ -50,7 +51,10 @@ public interface ShardState {
     // ---- streams; the tier is null if there is none
 
     /** The store for the records of streams, given the one on the shard's disk. */
-    StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier);
+    RecordStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier);
+
+    /** Keeps older servers away from everything here, before a newer format is written. */
+    FormatGate formats();
 
     /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
     void removed(StreamId stream, int stripes, @Nullable TierSync tier);

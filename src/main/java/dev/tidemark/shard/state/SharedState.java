@@ -1,11 +1,12 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.stream.LiveStream;
@@ -22,9 +23,11 @@ import org.jspecify.annotations.Nullable;
 final class SharedState implements ShardState {
     private final Vertx vertx;
     private final Found found;
+    private final FormatGate formats;
     private final RedisLiveLog liveLog;
 
-    SharedState(Vertx vertx, Found found) {
+    SharedState(Vertx vertx, Found found, FormatGate formats) {
+        this.formats = formats;
         this.vertx = vertx;
         this.found = found;
         liveLog = found.live().liveLog();
@@ -47,8 +50,14 @@ final class SharedState implements ShardState {
     }
 
     @Override
-    public StreamStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
+    public RecordStore records(ArchiveStreamStore onDisk, @Nullable TierSync tier) {
         return new SharedStreamStore(vertx, onDisk, liveLog, Objects.requireNonNull(tier));
+    }
+
+    /** The whole cluster decides, because each node may be the next owner. */
+    @Override
+    public FormatGate formats() {
+        return formats;
     }
 
     /** Redis keeps the tombstone that counts. */
@@ -74,7 +83,7 @@ final class SharedState implements ShardState {
     @Override
     public Future<?> firstLook(TierSync tier) {
         for (StreamRecord stream : found.listing().unfinished()) {
-            tier.purgeLater(stream.id(), stream.fixed().stripes());
+            tier.purgeLater(stream.id(), stream.stripes());
         }
         return tier.upload().compose(looked -> tier.reached());
     }

@@ -1,6 +1,8 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -9,7 +11,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.keeper.StreamStore;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Stores the descriptions of a shard's streams. The next owner never sees this disk, so each change is in Redis first, where
  * {@link TakeOver} finds it. An old owner can't write there, and so changes nothing. Any thread.
  */
-final class SharedStreamStore implements StreamStore {
+final class SharedStreamStore implements RecordStore {
     private static final long RETRY_MS = 200;
 
     private final Vertx vertx;
@@ -41,44 +43,34 @@ final class SharedStreamStore implements StreamStore {
     }
 
     @Override
-    public Future<Void> create(
-            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        return local.create(stream, settings, createdMs, adoption);
+    public Future<Void> create(CatalogEntry stream) {
+        return local.create(stream);
     }
 
     @Override
-    public Future<Void> update(
-            StreamId stream, Map<Setting, Long> settings, long createdMs, @Nullable Adoption adoption) {
-        String description =
-                local.revised(stream, settings, createdMs, adoption).describe();
-        return written(() -> liveLog.register(stream, description), false)
-                .compose(registered -> local.update(stream, settings, createdMs, adoption));
+    public Future<Void> replace(StreamRecord record) {
+        return written(() -> liveLog.register(record.id(), RecordText.description(record)), false)
+                .compose(registered -> local.replace(record));
     }
 
     @Override
-    public Future<Position> fold(LiveStream stream) {
-        return local.fold(stream).compose(folded -> tier.keep(stream, folded).map(folded));
-    }
-
-    @Override
-    public Future<Void> rename(StreamId from, StreamName to, Generation next, long nowMs) {
+    public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         return Future.failedFuture("a shard has no adopted streams");
     }
 
     @Override
-    public Future<Void> tombstone(StreamId stream, Map<Setting, Long> settings, long createdMs) {
-        String tombstone = new StreamRecord(stream, settings, createdMs, true).format();
-        return written(() -> liveLog.bury(stream, tombstone), false)
-                .compose(buried -> local.tombstone(stream, settings, createdMs)
-                        .recover(failure -> written(() -> liveLog.dropTombstone(stream), true)
+    public Future<Void> bury(StreamRecord record) {
+        return written(() -> liveLog.bury(record.id(), RecordText.file(record.tombstone())), false)
+                .compose(buried -> local.bury(record)
+                        .recover(failure -> written(() -> liveLog.dropTombstone(record.id()), true)
                                 .compose(undone -> Future.failedFuture(failure))));
     }
 
     @Override
-    public Future<Void> remove(StreamId stream, int stripes) {
-        return local.remove(stream, stripes)
-                .onComplete(removed -> tier.purgeLater(stream, stripes))
-                .compose(removed -> tier.bury(stream));
+    public Future<Void> remove(StreamRecord record) {
+        return local.remove(record)
+                .onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
+                .compose(removed -> tier.bury(record.id()));
     }
 
     /**

@@ -1,7 +1,9 @@
 package dev.tidemark.shard.state;
 
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.id.StreamId;
@@ -82,7 +84,7 @@ public final class TakeOver {
      *
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
-    public Future<ShardState> open(DataDirectory data, boolean doubted) {
+    public Future<ShardState> open(DataDirectory data, boolean doubted, FormatGate formats) {
         Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)));
         return Succession.run(claiming, doubted)
                 .compose(steps::unlessStopping)
@@ -97,7 +99,7 @@ public final class TakeOver {
                             claiming.owner.result(),
                             claims);
                 }))
-                .map(found -> new SharedState(vertx, found));
+                .map(found -> new SharedState(vertx, found, formats));
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
@@ -239,13 +241,13 @@ public final class TakeOver {
             throws IOException {
         Map<StreamId, StreamRecord> records = new HashMap<>();
         registered.forEach((name, description) -> {
-            StreamRecord record = StreamRecord.described(name, description);
+            StreamRecord record = RecordText.described(name, description);
             if (record != null) {
                 records.put(record.id(), record);
             }
         });
         for (String text : tombstones) {
-            StreamRecord tombstone = StreamRecord.parse(text);
+            StreamRecord tombstone = RecordText.parse(text);
             records.put(tombstone.id(), tombstone);
         }
         return records;

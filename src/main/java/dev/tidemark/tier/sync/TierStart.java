@@ -1,6 +1,6 @@
 package dev.tidemark.tier.sync;
 
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;

@@ -4,7 +4,7 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.Sample;
-import dev.tidemark.archive.StreamRecord;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.StreamId;
@@ -24,7 +24,7 @@ public class StreamArchiveIT extends ArchiveContract {
 
     public static final StreamRecord RECORD = new StreamRecord(
             new StreamId(new StreamName("quakes"), Sample.GENERATION),
-            Map.of(Setting.STRIPES, 1L, Setting.ROLL, 0L),
+            Map.of(Setting.STRIPES, 1L, Setting.ROLL, "daily"),
             Sample.DAY,
             false);
 

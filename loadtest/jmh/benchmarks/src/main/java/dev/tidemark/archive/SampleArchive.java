@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.benchmark.Payloads;
 import dev.tidemark.benchmark.TemporaryDirectory;
@@ -34,7 +35,7 @@ public class SampleArchive {
     private static final Generation GENERATION = new Generation(4711);
     private static final StreamRecord RECORD = new StreamRecord(
             new StreamId(new StreamName("benchmark"), GENERATION),
-            Map.of(Setting.STRIPES, 1L, Setting.ROLL, 0L),
+            Map.of(Setting.STRIPES, 1L, Setting.ROLL, "daily"),
             START_MS,
             false);
 

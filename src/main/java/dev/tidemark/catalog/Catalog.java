@@ -1,0 +1,185 @@
+package dev.tidemark.catalog;
+
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import java.util.Collection;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import io.vertx.core.Future;
+import dev.tidemark.event.id.Generation;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.event.id.Problem;
+import java.util.random.RandomGenerator;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
+import java.util.function.Supplier;
+import dev.tidemark.runtime.Turns;
+import java.util.function.UnaryOperator;
+/**
+ * Creates, changes and deletes the records of a shard's streams. Each change is stored before its {@link CatalogEntry} shows it, and the
+ * writes of one record never overlap. Any thread; refusals are {@link Problem}s.
+ */
+public final class Catalog {
+    private static final Logger LOG = LoggerFactory.getLogger(Catalog.class);
+
+    private final RecordStore store;
+    private final FormatGate formats;
+    private final SettingRules rules;
+    private final Clock clock;
+    private final RandomGenerator random;
+    private final Turns<StreamId> writes;
+    private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
+
+    /**
+     * @param defaults settings of a stream that chose nothing
+     * @param random for generations; must not repeat over restarts
+     */
+    public Catalog(
+            RecordStore store,
+            FormatGate formats,
+            StreamSettings defaults,
+            Clock clock,
+            RandomGenerator random,
+            CallerContext callers) {
+        this.store = store;
+        this.formats = formats;
+        this.clock = clock;
+        this.random = random;
+        rules = new SettingRules(defaults);
+        writes = new Turns<>(callers);
+    }
+
+    /** The entry of a stream that the start found. Defaults that have changed since don't apply if they contradict its own settings. */
+    public CatalogEntry found(StreamRecord record) {
+        StreamSettings defaults = rules.defaults(record.id());
+        try {
+            return new CatalogEntry(record, defaults.with(record.settings()));
+        } catch (IllegalArgumentException e) {
+            StreamSettings settings = defaults.givingWayTo(record.settings());
+            String conflict = "stream '" + record.id().name() + "' contradicts streams.defaults: " + e.getMessage();
+            LOG.warn("{}; it keeps what it chose, with {}", conflict, settings);
+            conflicts.put(record.id().name(), conflict);
+            return new CatalogEntry(record, settings);
+        }
+    }
+
+    /** A description of each stream whose settings contradict the defaults. A change of the stream's settings resolves the conflict. */
+    public Collection<String> conflicts() {
+        return conflicts.values();
+    }
+
+    /**
+     * The entry of a stream that doesn't exist yet, for {@link #create}.
+     *
+     * @throws Problem if there can't be such a stream now
+     */
+    public CatalogEntry draft(StreamName name, Map<Setting, ?> wanted, @Nullable Adoption adoption) {
+        name.checkNew();
+        String clockTrouble = clock.trouble();
+        if (!clockTrouble.isEmpty()) {
+            throw Problem.clock(Problem.Stored.NO, clockTrouble);
+        }
+        StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
+        Map<Setting, Object> chosen = rules.merge(id, Map.of(), wanted);
+        return new CatalogEntry(new StreamRecord(id, chosen, clock.wallMs(), false, adoption), rules.checked(id, chosen));
+    }
+
+    public Future<Void> create(CatalogEntry draft) {
+        return admit(draft.record).compose(admitted -> store.create(draft));
+    }
+
+    private Future<Void> admit(StreamRecord record) {
+        int format = record.storedFormat();
+        return format == 1 ? Future.succeededFuture() : formats.begin(format);
+    }
+
+    /**
+     * Changes the choices of a stream. One call at a time for each stream.
+     *
+     * @param changes new values; null resets to the default
+     * @param prepare gets the new settings once they are accepted, and ends before they are stored
+     * @throws Problem if the stream can't have these settings
+     */
+    public Future<Void> change(
+            CatalogEntry stream,
+            Map<Setting, ?> changes,
+            @Nullable Adoption adoption,
+            Function<StreamSettings, Future<Void>> prepare) {
+        Map<Setting, Object> chosen = rules.merge(stream.id(), stream.record.settings(), changes);
+        StreamSettings settings = rules.checked(stream.id(), chosen);
+        stream.settings.checkChange(settings);
+        return admit(stream.record.with(chosen, adoption))
+                .compose(admitted -> prepare.apply(settings))
+                .compose(prepared -> revise(stream, record -> record.with(chosen, adoption)))
+                .map(stored -> {
+                    stream.settings = settings;
+                    conflicts.remove(stream.id().name());
+                    return stored;
+                });
+    }
+
+    /** Changes other attributes than the settings. Stores nothing if the record stays the same. */
+    public Future<Void> revise(CatalogEntry stream, UnaryOperator<StreamRecord> change) {
+        return inTurn(stream, () -> {
+            StreamRecord next = change.apply(stream.record);
+            return next.equals(stream.record)
+                    ? Future.succeededFuture()
+                    : admit(next).compose(admitted -> store.replace(next)).map(stored -> {
+                        stream.record = next;
+                        return stored;
+                    });
+        });
+    }
+
+    /**
+     * The two streams that an adopted one has become.
+     *
+     * @param past its history under another name
+     * @param next a new, empty stream with its name, settings and source
+     */
+    public record Renewal(CatalogEntry past, CatalogEntry next) {}
+
+    /** See {@link RecordStore#rename}. No stream may have the name {@code past}. */
+    public Future<Renewal> renew(CatalogEntry stream, StreamName past, long nowMs) {
+        return inTurn(stream, () -> {
+            StreamRecord ended = stream.record;
+            StreamId id = new StreamId(ended.id().name(), Generation.adopted(random));
+            Renewal both = new Renewal(
+                    new CatalogEntry(ended.past(past), stream.settings),
+                    new CatalogEntry(new StreamRecord(id, ended.settings(), nowMs, false, ended.adoption()), stream.settings));
+            return store.rename(ended, both.past, both.next).map(renamed -> {
+                stream.hasEnded = true;
+                return both;
+            });
+        });
+    }
+
+    /** Deletes a stream for good. {@link #remove} follows once nothing uses the stream any more. */
+    public Future<Void> bury(CatalogEntry stream) {
+        return inTurn(stream, () -> store.bury(stream.record).map(buried -> {
+            stream.hasEnded = true;
+            conflicts.remove(stream.id().name());
+            return buried;
+        }));
+    }
+
+    /** Removes the rest of a buried stream. Never fails: the next start finds the tombstone. */
+    public Future<Void> remove(CatalogEntry stream) {
+        return store.remove(stream.record).recover(failure -> {
+            LOG.warn("what is left of {} is removed at the next start: {}", stream.id(), failure.getMessage());
+            return Future.succeededFuture();
+        });
+    }
+
+    private <T> Future<T> inTurn(CatalogEntry stream, Supplier<Future<T>> write) {
+        return writes.run(
+                stream.id(),
+                () -> stream.hasEnded ? Future.failedFuture(Problem.noStream(stream.id().name())) : write.get());
+    }
+}

@@ -1,0 +1,147 @@
+package dev.tidemark.catalog;
+
+import dev.tidemark.event.settings.Adoption;
+import io.vertx.core.json.DecodeException;
+import java.util.EnumMap;
+import dev.tidemark.event.id.Generation;
+import java.io.IOException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import java.util.TreeMap;
+/**
+ * The two texts of a {@link StreamRecord}. They have the same attributes behind different heads. The <i>file</i> is {@code stream.json}, its
+ * copies in a tier and a backup, and a cluster's tombstone. The <i>description</i> stands under the stream's name in the live log's registry.
+ *
+ * <pre>
+ * file         {"format":1,"name":"quakes","generation":"04Kq…","created":1764440000123,"deleted":false,…}
+ * description  {"generation":"04Kq…","created":1764440000123,"stripes":1,…}
+ * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},"revision":3
+ * </pre>
+ *
+ * An attribute that is null or 0 is left out.
+ */
+public final class RecordText {
+    private static final int FORMAT = 1;
+
+    private RecordText() {}
+
+    public static String file(StreamRecord record) {
+        JsonObject head = new JsonObject()
+                .put("format", FORMAT)
+                .put("name", record.id().name().value())
+                .put("generation", record.id().generation().toString())
+                .put("created", record.createdMs())
+                .put("deleted", record.deleted());
+        return withAttributes(head, record).encodePrettily() + "\n";
+    }
+
+    /** @throws IOException if the text can't be understood */
+    public static StreamRecord parse(String file) throws IOException {
+        try {
+            JsonObject json = new JsonObject(file);
+            if (json.getInteger("format", 0) != FORMAT) {
+                throw new IOException("its format is " + json.getValue("format") + "; known is " + FORMAT);
+            }
+            return record(json.getString("name", ""), json, settings(json));
+        } catch (DecodeException | ClassCastException | IllegalArgumentException | Problem e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    public static String description(StreamRecord record) {
+        JsonObject head = new JsonObject()
+                .put("generation", record.id().generation().toString())
+                .put("created", record.createdMs())
+                .put("stripes", record.stripes());
+        return withAttributes(head, record).encode();
+    }
+
+    /** The record of a stream as the registry describes it; null if the entry isn't ours. */
+    public static @Nullable StreamRecord described(String name, String description) {
+        try {
+            JsonObject json = new JsonObject(description);
+            Map<Setting, Object> settings = settings(json);
+            settings.put(Setting.STRIPES, json.getLong("stripes", 1L));
+            return record(name, json, settings);
+        } catch (DecodeException | ClassCastException | IllegalArgumentException | Problem notOurs) {
+            return null;
+        }
+    }
+
+    private static JsonObject withAttributes(JsonObject json, StreamRecord record) {
+        JsonObject settings = new JsonObject();
+        new TreeMap<>(record.settings()).forEach((setting, value) -> settings.put(setting.key(), setting.format(value)));
+        json.put("settings", settings);
+        Adoption adoption = record.adoption();
+        if (adoption != null) {
+            json.put("adopt", json(adoption));
+        }
+        StreamRecord.KeyEnds ends = record.keyEnds();
+        if (ends != null) {
+            json.put("key_ends", JsonObject.of("began", ends.began(), "lost_through", ends.lostThrough().entryId()));
+        }
+        return record.revision() == 0 ? json : json.put("revision", record.revision());
+    }
+
+    private static StreamRecord record(String name, JsonObject json, Map<Setting, Object> settings) {
+        Generation generation = Generation.parseOrNull(json.getString("generation", ""));
+        if (generation == null) {
+            throw new IllegalArgumentException("there is no generation");
+        }
+        JsonObject adopt = json.getJsonObject("adopt");
+        JsonObject ends = json.getJsonObject("key_ends");
+        return new StreamRecord(
+                new StreamId(new StreamName(name), generation),
+                settings,
+                json.getLong("created", 0L),
+                json.getBoolean("deleted", false),
+                adopt == null ? null : adoption(adopt),
+                json.getLong("revision", 0L),
+                ends == null ? null : keyEnds(ends));
+    }
+
+    private static Map<Setting, Object> settings(JsonObject json) {
+        Map<Setting, Object> settings = new EnumMap<>(Setting.class);
+        for (Map.Entry<String, Object> entry : json.getJsonObject("settings", new JsonObject())) {
+            Setting setting = Setting.byKey(entry.getKey());
+            if (setting == null) {
+                throw new IllegalArgumentException("there is no setting " + Problem.quote(entry.getKey()));
+            }
+            settings.put(setting, setting.parse(entry.getValue()));
+        }
+        return settings;
+    }
+
+    private static JsonObject json(Adoption adoption) {
+        return new JsonObject()
+                .put("source", adoption.source())
+                .put("key", adoption.key())
+                .put("hold", adoption.hold())
+                .put("respect_groups", adoption.respectGroups())
+                .put("ignore_groups", new JsonArray(adoption.ignoreGroups()))
+                .put("ignore_idle_ms", adoption.ignoreIdleMs());
+    }
+
+    private static Adoption adoption(JsonObject json) {
+        return new Adoption(
+                json.getString("source"),
+                json.getString("key"),
+                json.getBoolean("hold", false),
+                json.getBoolean("respect_groups", true),
+                json.getJsonArray("ignore_groups", new JsonArray()).stream()
+                        .map(String::valueOf)
+                        .toList(),
+                json.getLong("ignore_idle_ms", 0L));
+    }
+
+    private static StreamRecord.KeyEnds keyEnds(JsonObject json) {
+        return new StreamRecord.KeyEnds(json.getLong("began", 0L), Position.ofEntryId(json.getString("lost_through", "")));
+    }
+}

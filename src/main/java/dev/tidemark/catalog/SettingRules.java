@@ -1,0 +1,70 @@
+package dev.tidemark.catalog;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
+/** Decides which settings a stream can have, and fills in the defaults. */
+final class SettingRules {
+    /** Nothing is trimmed in the user's Redis unless somebody asks for that. */
+    private static final Map<Setting, Object> ADOPTED = Map.of(
+            Setting.LIVE_MAX_EVENTS, Units.NONE,
+            Setting.LIVE_MAX_AGE, Units.NONE,
+            Setting.LIVE_MAX_BYTES, Units.NONE,
+            Setting.ARCHIVE_MAX_AGE, Units.NONE,
+            // A kill loses what is only in memory, if the producers have trimmed that already.
+            Setting.CHUNK_DURATION, 100L,
+            Setting.ACCEPTANCE_WINDOW, 0L,
+            Setting.STRIPES, 1L);
+
+    private final StreamSettings managed;
+    private final StreamSettings adopted;
+
+    SettingRules(StreamSettings defaults) {
+        managed = defaults;
+        adopted = defaults.with(ADOPTED);
+    }
+
+    StreamSettings defaults(StreamId stream) {
+        return stream.generation().isAdopted() ? adopted : managed;
+    }
+
+    /**
+     * The settings to write down: those that were chosen, and those that never change.
+     *
+     * @param changes new values; null resets to the default
+     */
+    Map<Setting, Object> merge(StreamId stream, Map<Setting, ?> chosen, Map<Setting, ?> changes) {
+        Map<Setting, Object> merged = new EnumMap<>(Setting.class);
+        merged.putAll(chosen);
+        changes.forEach((setting, value) -> merged.compute(setting, (same, old) -> value));
+        for (Setting setting : Setting.values()) {
+            if (setting.fixedAtCreation()) {
+                merged.putIfAbsent(setting, defaults(stream).value(setting));
+            }
+        }
+        return merged;
+    }
+
+    /** @throws Problem if the stream can't have these settings */
+    StreamSettings checked(StreamId stream, Map<Setting, Object> chosen) {
+        if (stream.generation().isAdopted()) {
+            for (Setting setting : List.of(Setting.STRIPES, Setting.ACCEPTANCE_WINDOW, Setting.LATE)) {
+                if (!chosen.getOrDefault(setting, setting.defaultValue()).equals(setting.defaultValue())) {
+                    throw Problem.badParameter(
+                            setting.key(),
+                            setting.key() + " isn't possible in an adopted stream: events stand as Redis has them");
+                }
+            }
+        }
+        try {
+            return defaults(stream).with(chosen);
+        } catch (IllegalArgumentException e) {
+            throw Problem.badRequest(String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.shard.FormatMarks;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.tier.ObjectStore;
+import java.util.Objects;
+import java.nio.file.Path;
+import dev.tidemark.tier.StoreUrl;
+/**
+ * Begins a newer stored format in a cluster, once all living nodes read it. The marks in the shards' folders keep an older node that was only
+ * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
+ */
+public final class ClusterFormat implements FormatMarks.Places {
+    private final String tierUrl;
+    private final Path data;
+    private volatile @Nullable Node node;
+
+    /** @param data the directory of the node */
+    public ClusterFormat(String tierUrl, Path data) {
+        this.tierUrl = tierUrl;
+        this.data = data;
+    }
+
+    /** Names the node whose view of the cluster counts. Comes before any shard starts. */
+    public void seenBy(Node own) {
+        node = own;
+    }
+
+    @Override
+    public void mark(int format) throws IOException {
+        ObjectStore tier = StoreUrl.parse(tierUrl).open();
+        if (FormatMark.ofCluster(tier) >= format) {
+            return;
+        }
+        Node own = Objects.requireNonNull(node);
+        own.requireFormat(format);
+        for (int shard = 0; shard < own.shards(); shard++) {
+            FormatMark.write(StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard))).open(), format, data);
+        }
+        FormatMark.write(tier, format, data);
+    }
+}

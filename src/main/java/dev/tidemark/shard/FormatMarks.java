@@ -1,0 +1,48 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.runtime.CallerContext;
+import java.util.concurrent.Executors;
+import dev.tidemark.catalog.FormatGate;
+import io.vertx.core.Future;
+import java.io.IOException;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.tier.sync.TierStart;
+import dev.tidemark.runtime.Turns;
+import io.vertx.core.Vertx;
+/** A gate that marks some places with each newer format, once in a process. */
+public final class FormatMarks implements FormatGate {
+    /** Blocks; called by one thread at a time. */
+    public interface Places {
+        /** @throws Problem if the format can't begin yet */
+        void mark(int format) throws IOException;
+    }
+
+    private final Vertx vertx;
+    private final Places places;
+    private final Turns<Places> turns;
+    private volatile int marked = 1;
+
+    public FormatMarks(Vertx vertx, Places places) {
+        this.vertx = vertx;
+        this.places = places;
+        turns = new Turns<>(CallerContext.of(vertx));
+    }
+
+    @Override
+    public Future<Void> begin(int format) {
+        return format <= marked
+                ? Future.succeededFuture()
+                : turns.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format)))).mapEmpty();
+    }
+
+    private void mark(int format) {
+        try {
+            if (format > marked) {
+                places.mark(format);
+                marked = format;
+            }
+        } catch (IOException e) {
+            throw Problem.unavailable(Problem.Stored.NO, "format " + format + " of stored data can't be begun now: " + e.getMessage()).causedBy(e);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package dev.tidemark.catalog;
+
+import dev.tidemark.event.settings.Adoption;
+import java.util.stream.Collectors;
+import java.util.EnumMap;
+import dev.tidemark.event.id.Generation;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Map;
+import dev.tidemark.event.id.Position;
+import java.util.Random;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.StoredFormat;
+import java.util.stream.Stream;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import org.junit.jupiter.api.Test;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+class RecordTextTest {
+    private static final List<Object> WRITTEN = List.of(1, 7, 64, "none", "20ms", "90s", "3d", "2KiB", "5GiB", "refuse", "rescue", "hourly");
+
+    private static StreamRecord record(Random random) {
+        Map<Setting, Object> settings = new EnumMap<>(Map.of(Setting.STRIPES, 1L));
+        for (int i = random.nextInt(40); i > 0; i--) {
+            Setting setting = Setting.values()[random.nextInt(Setting.values().length)];
+            try {
+                settings.put(setting, setting.parse(WRITTEN.get(random.nextInt(WRITTEN.size()))));
+            } catch (IllegalArgumentException ofAnotherForm) {
+                continue;
+            }
+        }
+        Adoption adoption = new Adoption("shop", "a \"key\" é", random.nextBoolean(), random.nextBoolean(), List.of("g"), random.nextInt(3));
+        StreamRecord.KeyEnds ends = new StreamRecord.KeyEnds(random.nextInt(9), new Position(random.nextInt(9), random.nextInt(9)));
+        return new StreamRecord(
+                new StreamId(new StreamName("orders/é"), Generation.random(random)),
+                settings,
+                random.nextLong(1L << 42),
+                false,
+                random.nextBoolean() ? adoption : null,
+                random.nextInt(3),
+                random.nextBoolean() ? ends : null);
+    }
+
+    /** A cluster's next owner may have nothing but the description. */
+    @Test
+    void bothTextsGiveEveryAttributeBack() throws IOException {
+        for (int seed = 0; seed < 300; seed++) {
+            StreamRecord record = record(new Random(seed));
+            assertEquals(record, RecordText.parse(RecordText.file(record)), "seed " + seed);
+            assertEquals(record, RecordText.described("orders/é", RecordText.description(record)), "seed " + seed);
+            assertEquals(record.tombstone(), RecordText.parse(RecordText.file(record.tombstone())), "seed " + seed);
+        }
+    }
+
+    @Test
+    void aTextThatIsCutShortIsRefused() {
+        StreamRecord record = record(new Random(1));
+        String file = RecordText.file(record).strip();
+        String description = RecordText.description(record);
+        IntStream.range(0, file.length()).forEach(end -> assertThrows(IOException.class, () -> RecordText.parse(file.substring(0, end))));
+        IntStream.range(0, description.length()).forEach(end -> assertNull(RecordText.described("s", description.substring(0, end))));
+    }
+
+    /** If this fails for a new setting, give that its format in {@link StoredFormat}. */
+    @Test
+    void onlyTheSettingsOfTheFirstReleaseHaveFormatOne() {
+        assertEquals(
+                "live_max_events live_max_age live_max_bytes archive_max_age archive_max_bytes chunk_duration chunk_max_events"
+                        + " chunk_max_bytes acceptance_window late future_tolerance tail_capacity stripes roll",
+                Stream.of(Setting.values())
+                        .filter(setting -> StoredFormat.of(setting) == 1)
+                        .map(Setting::key)
+                        .collect(Collectors.joining(" ")));
+    }
+}

@@ -1,0 +1,169 @@
+package dev.tidemark.shard.state;
+
+import org.junit.jupiter.api.AfterEach;
+import dev.tidemark.archive.ArchiveAppender;
+import org.junit.jupiter.api.BeforeEach;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.shard.DataLock;
+import java.nio.file.Files;
+import io.vertx.core.Future;
+import java.util.List;
+import dev.tidemark.stream.LiveStream;
+import java.util.Map;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.event.NewEvent;
+import java.nio.file.Path;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.shard.Shard;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.StreamName;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import java.util.concurrent.TimeUnit;
+import io.vertx.core.Vertx;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/**
+ * The things that the next owner of a shard finds, whichever {@link ShardState} it has. Each owner here ends as a killed one does: without a last
+ * fold, upload or note.
+ */
+abstract class ShardStateContract {
+    private static final StreamName ORDERS = new StreamName("orders");
+
+    final Vertx vertx = Vertx.vertx();
+    final Clock clock = Clock.system();
+    private final RedisProcess redis = RedisProcess.start();
+
+    @TempDir
+    Path work;
+
+    private StartSteps steps = new StartSteps(vertx);
+    private long owners;
+    private ShardState state;
+    private Shard shard;
+
+    abstract ShardOptions options(ShardSettings settings, long owner);
+
+    abstract Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps);
+
+    @BeforeEach
+    void firstOwner() throws Exception {
+        nextOwner();
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        try (redis) {
+            await(steps.stop().eventually(vertx::close));
+        }
+    }
+
+    private void nextOwner() throws Exception {
+        await(steps.stop());
+        steps = new StartSteps(vertx);
+        owners++;
+        Configuration configuration = ConfigurationLoader.load(
+                null,
+                Map.of("TIDEMARK_REDIS_URL", redis.address().toString(), "TIDEMARK_REDIS_REPLICAS", "0"),
+                Map.of(
+                        ConfigurationKey.DATA, work.resolve("data").toString(),
+                        ConfigurationKey.TIER_URL, Files.createDirectories(work.resolve("tier")).toUri().toString()),
+                Configuration.Start.NORMAL);
+        ShardOptions options = options(new ShardSettings(configuration), owners);
+        state = await(DataLock.take(vertx, options.data(), false, steps).compose(data -> open(options, owners, data, steps)));
+        shard = await(Shard.start(vertx, options, state, new MemoryPool(), steps, clock));
+        Shard started = shard;
+        steps.undoBy(() -> {
+            started.endUploads();
+            return Future.succeededFuture();
+        });
+    }
+
+    private static <T> T await(Future<T> future) throws Exception {
+        return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+    }
+
+    private LiveStream put(Map<Setting, ?> settings) throws Exception {
+        return await(shard.streams().put(ORDERS, settings)).stream();
+    }
+
+    private Position append(LiveStream stream) throws Exception {
+        List<NewEvent> events = List.of(NewEvent.json(new byte[] {'1'}));
+        return await(shard.figures().keepers().append(stream, 0, events, null, null)).highest();
+    }
+
+    private Position keep() throws Exception {
+        return await(shard.backend(null).folds().foldNow(ORDERS));
+    }
+
+    @Test
+    void theNextOwnerFindsAStreamAsItWasChangedLast() throws Exception {
+        LiveStream created = put(Map.of(Setting.ROLL, "hourly", Setting.STRIPES, 2L));
+        nextOwner();
+        assertEquals(created.settings(), shard.streams().find(ORDERS).settings());
+
+        append(shard.streams().find(ORDERS));
+        keep();
+        LiveStream changed = put(Map.of(Setting.LATE, "refuse", Setting.TAIL_CAPACITY, 7L));
+        nextOwner();
+        LiveStream found = shard.streams().find(ORDERS);
+        assertEquals(created.id(), found.id());
+        assertEquals(created.createdMs(), found.createdMs());
+        assertEquals(changed.settings(), found.settings());
+        assertEquals(1, state.found().listing().streams().get(0).revision());
+    }
+
+    @Test
+    void aDeletedStreamStaysDeletedAlsoIfRedisLosesEverything() throws Exception {
+        LiveStream deleted = put(Map.of());
+        append(deleted);
+        keep();
+        await(shard.streams().delete(ORDERS));
+        redis.ask("FLUSHALL");
+        nextOwner();
+        assertNull(shard.streams().find(ORDERS));
+        assertNotEquals(deleted.id(), put(Map.of()).id());
+    }
+
+    @Test
+    void aKeptEventOutlivesRedis() throws Exception {
+        LiveStream stream = put(Map.of());
+        Position event = append(stream);
+        assertEquals(event, keep());
+        redis.ask("FLUSHALL");
+        nextOwner();
+        ArchiveAppender archive = shard.archive(stream.id());
+        await(shard.streams().find(ORDERS).open());
+        assertEquals(event, archive.watermark());
+    }
+
+    @Test
+    void theNextOwnerGivesNoIdThatTheLastOneMayHaveGiven() throws Exception {
+        append(put(Map.of()));
+        long reservedMs = shard.figures().ids().highMs();
+        nextOwner();
+        assertTrue(append(shard.streams().find(ORDERS)).ms() >= reservedMs);
+    }
+
+    @Test
+    void noOwnerFollowsThatCannotReadAFormatThatWasBegun() throws Exception {
+        put(Map.of());
+        int newer = StoredFormat.newest() + 1;
+        await(state.formats().begin(newer));
+        Exception refused = assertThrows(Exception.class, this::nextOwner);
+        assertTrue(refused.getMessage().contains("has format " + newer), refused::toString);
+    }
+}

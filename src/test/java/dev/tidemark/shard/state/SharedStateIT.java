@@ -1,0 +1,23 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.shard.FormatMarks;
+import io.vertx.core.Future;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.runtime.StartSteps;
+/** Each owner has a new data directory. */
+class SharedStateIT extends ShardStateContract {
+    @Override
+    ShardOptions options(ShardSettings settings, long owner) {
+        return settings.ofNode(0, owner);
+    }
+
+    @Override
+    Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
+        FormatGate ofOneShard = new FormatMarks(vertx, format -> FormatMark.write(options.tier().url().open(), format, work));
+        return new TakeOver(vertx, options, owner, steps, clock).open(data, false, ofOneShard);
+    }
+}
