@@ -1,6 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;
@@ -8,6 +7,7 @@ import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.archive.data.NewestArchived;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;

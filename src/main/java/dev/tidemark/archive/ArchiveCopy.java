@@ -1,7 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.RecordText;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
@@ -15,6 +13,8 @@ import dev.tidemark.archive.store.ProducerScan;
 import dev.tidemark.archive.store.ReaderLease;
 import dev.tidemark.archive.store.Recovery;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
@@ -10,6 +9,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.CleanClose;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.ChunkBuilder;

@@ -1,8 +1,8 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamId;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;

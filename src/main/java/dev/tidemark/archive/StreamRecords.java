@@ -1,9 +1,9 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.RecordText;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.KnownDirectory;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import java.io.IOException;

@@ -1,26 +1,27 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.settings.Adoption;
-import dev.tidemark.runtime.CallerContext;
-import dev.tidemark.runtime.Clock;
-import java.util.Collection;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Function;
-import io.vertx.core.Future;
 import dev.tidemark.event.id.Generation;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Problem;
-import java.util.random.RandomGenerator;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
-import java.util.function.Supplier;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Turns;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Creates, changes and deletes the records of a shard's streams. Each change is stored before its {@link CatalogEntry} shows it, and the
  * writes of one record never overlap. Any thread; refusals are {@link Problem}s.
@@ -87,7 +88,8 @@ public final class Catalog {
         }
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.merge(id, Map.of(), wanted);
-        return new CatalogEntry(new StreamRecord(id, chosen, clock.wallMs(), false, adoption), rules.checked(id, chosen));
+        return new CatalogEntry(
+                new StreamRecord(id, chosen, clock.wallMs(), false, adoption), rules.checked(id, chosen));
     }
 
     public Future<Void> create(CatalogEntry draft) {
@@ -120,7 +122,7 @@ public final class Catalog {
                 .map(stored -> {
                     stream.settings = settings;
                     conflicts.remove(stream.id().name());
-                    return stored;
+                    return null;
                 });
     }
 
@@ -132,7 +134,7 @@ public final class Catalog {
                     ? Future.succeededFuture()
                     : admit(next).compose(admitted -> store.replace(next)).map(stored -> {
                         stream.record = next;
-                        return stored;
+                        return null;
                     });
         });
     }
@@ -152,7 +154,8 @@ public final class Catalog {
             StreamId id = new StreamId(ended.id().name(), Generation.adopted(random));
             Renewal both = new Renewal(
                     new CatalogEntry(ended.past(past), stream.settings),
-                    new CatalogEntry(new StreamRecord(id, ended.settings(), nowMs, false, ended.adoption()), stream.settings));
+                    new CatalogEntry(
+                            new StreamRecord(id, ended.settings(), nowMs, false, ended.adoption()), stream.settings));
             return store.rename(ended, both.past, both.next).map(renamed -> {
                 stream.hasEnded = true;
                 return both;
@@ -162,11 +165,13 @@ public final class Catalog {
 
     /** Deletes a stream for good. {@link #remove} follows once nothing uses the stream any more. */
     public Future<Void> bury(CatalogEntry stream) {
-        return inTurn(stream, () -> store.bury(stream.record).map(buried -> {
-            stream.hasEnded = true;
-            conflicts.remove(stream.id().name());
-            return buried;
-        }));
+        return inTurn(
+                stream,
+                () -> store.bury(stream.record).map(buried -> {
+                    stream.hasEnded = true;
+                    conflicts.remove(stream.id().name());
+                    return null;
+                }));
     }
 
     /** Removes the rest of a buried stream. Never fails: the next start finds the tombstone. */
@@ -180,6 +185,8 @@ public final class Catalog {
     private <T> Future<T> inTurn(CatalogEntry stream, Supplier<Future<T>> write) {
         return writes.run(
                 stream.id(),
-                () -> stream.hasEnded ? Future.failedFuture(Problem.noStream(stream.id().name())) : write.get());
+                () -> stream.hasEnded
+                        ? Future.failedFuture(Problem.noStream(stream.id().name()))
+                        : write.get());
     }
 }

@@ -2,6 +2,7 @@ package dev.tidemark.catalog;
 
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
+
 /** The record of a stream in memory, and the settings that follow from it. The {@link Catalog} changes both; any thread reads. */
 public final class CatalogEntry {
     private final StreamId id;

@@ -1,6 +1,7 @@
 package dev.tidemark.catalog;
 
 import io.vertx.core.Future;
+
 /** Stands before the first write in a {@link dev.tidemark.event.StoredFormat} after the first. Any thread. */
 public interface FormatGate {
     /**

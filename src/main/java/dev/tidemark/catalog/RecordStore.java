@@ -1,6 +1,7 @@
 package dev.tidemark.catalog;
 
 import io.vertx.core.Future;
+
 /** Makes the records of streams outlive the process. Each write is whole or not there. Any thread. */
 public interface RecordStore {
     /** Writes and forces the record of a new stream. Makes its keys in Redis, unless the stream is adopted. */

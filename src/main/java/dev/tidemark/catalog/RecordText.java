@@ -1,20 +1,21 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.settings.Adoption;
-import io.vertx.core.json.DecodeException;
-import java.util.EnumMap;
 import dev.tidemark.event.id.Generation;
-import java.io.IOException;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
+import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The two texts of a {@link StreamRecord}. They have the same attributes behind different heads. The <i>file</i> is {@code stream.json}, its
  * copies in a tier and a backup, and a cluster's tombstone. The <i>description</i> stands under the stream's name in the live log's registry.
@@ -77,7 +78,8 @@ public final class RecordText {
 
     private static JsonObject withAttributes(JsonObject json, StreamRecord record) {
         JsonObject settings = new JsonObject();
-        new TreeMap<>(record.settings()).forEach((setting, value) -> settings.put(setting.key(), setting.format(value)));
+        new TreeMap<>(record.settings())
+                .forEach((setting, value) -> settings.put(setting.key(), setting.format(value)));
         json.put("settings", settings);
         Adoption adoption = record.adoption();
         if (adoption != null) {
@@ -85,7 +87,13 @@ public final class RecordText {
         }
         StreamRecord.KeyEnds ends = record.keyEnds();
         if (ends != null) {
-            json.put("key_ends", JsonObject.of("began", ends.began(), "lost_through", ends.lostThrough().entryId()));
+            json.put(
+                    "key_ends",
+                    JsonObject.of(
+                            "began",
+                            ends.began(),
+                            "lost_through",
+                            ends.lostThrough().entryId()));
         }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
@@ -142,6 +150,7 @@ public final class RecordText {
     }
 
     private static StreamRecord.KeyEnds keyEnds(JsonObject json) {
-        return new StreamRecord.KeyEnds(json.getLong("began", 0L), Position.ofEntryId(json.getString("lost_through", "")));
+        return new StreamRecord.KeyEnds(
+                json.getLong("began", 0L), Position.ofEntryId(json.getString("lost_through", "")));
     }
 }

@@ -1,13 +1,14 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.event.settings.Units;
+
 /** Decides which settings a stream can have, and fills in the defaults. */
 final class SettingRules {
     /** Nothing is trimmed in the user's Redis unless somebody asks for that. */

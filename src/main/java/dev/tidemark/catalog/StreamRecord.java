@@ -1,15 +1,16 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.StreamSettings;
+
 /**
  * All that is stored about a stream besides its events. {@link RecordText} writes and reads it.
  *
@@ -65,7 +66,9 @@ public record StreamRecord(
     /** The next revision, with other ends; this one if they are the same. The end of a loss never goes back. */
     public StreamRecord withKeyEnds(long began, Position lostThrough) {
         KeyEnds ends = new KeyEnds(began, Position.max(lostThrough, lostThrough()));
-        return ends.equals(keyEnds) ? this : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, ends);
+        return ends.equals(keyEnds)
+                ? this
+                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, ends);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */

@@ -1,13 +1,14 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.shard.FormatMarks;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
-import java.util.Objects;
-import java.nio.file.Path;
 import dev.tidemark.tier.StoreUrl;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Begins a newer stored format in a cluster, once all living nodes read it. The marks in the shards' folders keep an older node that was only
  * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
@@ -37,7 +38,11 @@ public final class ClusterFormat implements FormatMarks.Places {
         Node own = Objects.requireNonNull(node);
         own.requireFormat(format);
         for (int shard = 0; shard < own.shards(); shard++) {
-            FormatMark.write(StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard))).open(), format, data);
+            FormatMark.write(
+                    StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard)))
+                            .open(),
+                    format,
+                    data);
         }
         FormatMark.write(tier, format, data);
     }

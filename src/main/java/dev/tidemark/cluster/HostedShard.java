@@ -1,7 +1,7 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;

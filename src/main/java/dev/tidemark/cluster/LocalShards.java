@@ -1,8 +1,8 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;

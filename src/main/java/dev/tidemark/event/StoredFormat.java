@@ -1,7 +1,8 @@
 package dev.tidemark.event;
 
-import java.util.Map;
 import dev.tidemark.event.settings.Setting;
+import java.util.Map;
+
 /**
  * The number of the form in which data is stored. A change that older servers would misread takes the next number. Before anything is
  * written in that form, each place is marked with the number: the data directory, the tier and a backup. A place without a mark has format 1.

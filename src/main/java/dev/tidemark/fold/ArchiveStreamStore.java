@@ -1,20 +1,15 @@
 package dev.tidemark.fold;
 
-import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.store.StreamArchive;
-import dev.tidemark.event.id.Generation;
-import dev.tidemark.event.id.Position;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Adoption;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.stream.KeyNote;
@@ -22,7 +17,6 @@ import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.ObjIntConsumer;
@@ -121,7 +115,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private Future<Void> written(StreamRecord record, Runnable write) {
         return fold.of(record.id())
                 .exclusively(record.id(), Executors.callable(write))
-.<Void>mapEmpty()
+                .<Void>mapEmpty()
                 .recover(failure -> Future.failedFuture(
                         failure instanceof ArchiveException
                                 ? Problem.unavailable(

@@ -1,7 +1,6 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.Catalog;
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
@@ -10,6 +9,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Takes entries of other programs to the keepers that own their streams. */
 public final class AdoptedStreams implements TakeIn {

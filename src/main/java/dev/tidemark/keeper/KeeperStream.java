@@ -6,7 +6,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
@@ -14,7 +13,6 @@ import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -87,7 +85,8 @@ public final class KeeperStream implements LiveStream {
         this.createdHere = createdHere;
         this.opener = opener;
         this.onChange = onChange;
-        this.stripes = Stream.generate(Stripe::new).limit(entry.settings().stripes()).toList();
+        this.stripes =
+                Stream.generate(Stripe::new).limit(entry.settings().stripes()).toList();
     }
 
     @Override

@@ -2,20 +2,16 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
-import java.util.function.Function;
-import dev.tidemark.runtime.Turns;
 import dev.tidemark.event.Limits;
-import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Turns;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -26,7 +22,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,8 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -262,15 +256,16 @@ public final class StreamDirectory implements Streams {
                 .onFailure(failure -> count.remove(stream));
     }
 
-    private Future<Created> update(
-            KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
+    private Future<Created> update(KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
         }
         return catalog.change(stream.entry, changed, adoption, settings -> foldSorted(stream, settings))
                 .compose(stored -> {
                     stream.changed();
-                    return stream.settings().acceptanceWindowMs() > 0 ? keepers.openWindow(stream) : Future.succeededFuture();
+                    return stream.settings().acceptanceWindowMs() > 0
+                            ? keepers.openWindow(stream)
+                            : Future.succeededFuture();
                 })
                 .map(new Created(stream, false));
     }
@@ -330,10 +325,7 @@ public final class StreamDirectory implements Streams {
                         streams.put(stream.name().value(), fresh);
                         count.addAnyway(stream);
                         stream.renewed();
-                        LOG.info(
-                                "the key of stream '{}' was written anew; its past is '{}'",
-                                stream.name(),
-                                past);
+                        LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
                         return fresh;
                     });
         });

@@ -1,10 +1,11 @@
 package dev.tidemark.runtime;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.vertx.core.Future;
-import java.util.Map;
 import io.vertx.core.Promise;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+
 /** Runs the tasks of each key one after the other. Any thread; futures complete on the caller's context. */
 public final class Turns<K> {
     private final CallerContext callers;

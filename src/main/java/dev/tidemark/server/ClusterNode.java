@@ -2,7 +2,6 @@ package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.cluster.ClusterFormat;
-import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.HeartbeatThread;
 import dev.tidemark.cluster.LocalShards;
@@ -25,6 +24,7 @@ import dev.tidemark.server.config.EdgeSettings;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -65,7 +65,8 @@ final class ClusterNode extends Service {
     ClusterNode(Vertx vertx, Vertx forHeartbeats, Configuration configuration, Clock clock) {
         super(vertx, configuration, clock);
         this.forHeartbeats = forHeartbeats;
-        format = new ClusterFormat(configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
+        format = new ClusterFormat(
+                configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
         shards = new NodeShards(vertx, configuration, clock).newHost(new FormatMarks(vertx, format));
         callers = CallerContext.of(vertx);
         steps.undoBy(() -> callers.here(forHeartbeats.close()));

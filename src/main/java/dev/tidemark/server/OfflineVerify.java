@@ -1,10 +1,10 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Generation;

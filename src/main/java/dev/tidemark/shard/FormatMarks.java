@@ -1,14 +1,15 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.runtime.CallerContext;
-import java.util.concurrent.Executors;
 import dev.tidemark.catalog.FormatGate;
-import io.vertx.core.Future;
-import java.io.IOException;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.tier.sync.TierStart;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Turns;
+import dev.tidemark.tier.sync.TierStart;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.util.concurrent.Executors;
+
 /** A gate that marks some places with each newer format, once in a process. */
 public final class FormatMarks implements FormatGate {
     /** Blocks; called by one thread at a time. */
@@ -32,7 +33,8 @@ public final class FormatMarks implements FormatGate {
     public Future<Void> begin(int format) {
         return format <= marked
                 ? Future.succeededFuture()
-                : turns.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format)))).mapEmpty();
+                : turns.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format))))
+                        .mapEmpty();
     }
 
     private void mark(int format) {
@@ -42,7 +44,10 @@ public final class FormatMarks implements FormatGate {
                 marked = format;
             }
         } catch (IOException e) {
-            throw Problem.unavailable(Problem.Stored.NO, "format " + format + " of stored data can't be begun now: " + e.getMessage()).causedBy(e);
+            throw Problem.unavailable(
+                            Problem.Stored.NO,
+                            "format " + format + " of stored data can't be begun now: " + e.getMessage())
+                    .causedBy(e);
         }
     }
 }

@@ -1,9 +1,9 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.catalog.Catalog;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.Catalog;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
@@ -153,7 +153,13 @@ public final class Shard {
                 (stream, stripes) -> state.removed(stream, stripes, tier));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
-        catalog = new Catalog(state.records(store, tier), state.formats(), options.streams().defaults(), clock, new SecureRandom(), callers);
+        catalog = new Catalog(
+                state.records(store, tier),
+                state.formats(),
+                options.streams().defaults(),
+                clock,
+                new SecureRandom(),
+                callers);
         streams = directory(callers);
         retention = new RetentionVerticle(
                 streams,
@@ -193,10 +199,12 @@ public final class Shard {
                 callers);
         StreamRecords.Listing listing = state.found().listing();
         listing.absent().forEach(state.found().archive()::isAbsent);
-        Stream.concat(listing.streams().stream(), listing.absent().stream()).map(catalog::found).forEach(entry -> {
-            store.found(entry);
-            directory.found(entry);
-        });
+        Stream.concat(listing.streams().stream(), listing.absent().stream())
+                .map(catalog::found)
+                .forEach(entry -> {
+                    store.found(entry);
+                    directory.found(entry);
+                });
         return directory;
     }
 

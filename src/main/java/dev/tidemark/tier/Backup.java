@@ -1,9 +1,9 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.CopiedPages;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;

@@ -3,7 +3,6 @@ package dev.tidemark.tier;
 import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -66,6 +65,8 @@ public final class FormatMark {
         if (format > StoredFormat.newest()) {
             throw new IOException(StoredFormat.refusal("the copy", format));
         }
-        return listing.stream().filter(object -> !NAME.matcher(object.name()).matches()).toList();
+        return listing.stream()
+                .filter(object -> !NAME.matcher(object.name()).matches())
+                .toList();
     }
 }

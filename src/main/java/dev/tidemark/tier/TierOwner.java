@@ -1,7 +1,7 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

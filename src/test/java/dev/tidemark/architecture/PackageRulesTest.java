@@ -141,7 +141,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule SHARD = mayUse(
             "shard",
-"catalog",
+            "catalog",
             "stream",
             "livelog",
             "archive",
@@ -155,8 +155,18 @@ class PackageRulesTest {
             "http");
 
     @ArchTest
-    static final ArchRule CLUSTER =
-            mayUse("cluster", "catalog", "shard", "archive", "keeper", "livelog", "tier", "http", "ingest", "read", "retention");
+    static final ArchRule CLUSTER = mayUse(
+            "cluster",
+            "catalog",
+            "shard",
+            "archive",
+            "keeper",
+            "livelog",
+            "tier",
+            "http",
+            "ingest",
+            "read",
+            "retention");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");

@@ -1,6 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.ArchiveContract.ALL;
 import static dev.tidemark.archive.ArchiveContract.assertSame;
 import static dev.tidemark.archive.ArchiveContract.fold;
@@ -18,6 +17,7 @@ import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.Seeds;

@@ -1,6 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.Sample.DAY_MS;
 
 import dev.tidemark.archive.data.Disk;
@@ -8,6 +7,7 @@ import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;

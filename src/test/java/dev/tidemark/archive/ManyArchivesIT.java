@@ -1,6 +1,5 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import static dev.tidemark.archive.ArchiveContract.ALL;
 import static dev.tidemark.archive.ArchiveContract.assertSame;
 import static dev.tidemark.archive.ArchiveContract.fold;
@@ -17,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.CleanClose;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;

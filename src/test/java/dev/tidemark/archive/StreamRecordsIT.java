@@ -1,13 +1,13 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.RecordText;
-import dev.tidemark.catalog.StreamRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
@@ -44,12 +44,18 @@ class StreamRecordsIT {
         return new StreamRecord(
                 new StreamId(new StreamName(name), new Generation(generation)),
                 Map.of(
-                        Setting.STRIPES, 1L,
-                        Setting.ROLL, "hourly",
-                        Setting.LIVE_MAX_AGE, 90_000L,
-                        Setting.LIVE_MAX_BYTES, Units.NONE,
-                        Setting.CHUNK_MAX_BYTES, 65_536L,
-                        Setting.LATE, "refuse"),
+                        Setting.STRIPES,
+                        1L,
+                        Setting.ROLL,
+                        "hourly",
+                        Setting.LIVE_MAX_AGE,
+                        90_000L,
+                        Setting.LIVE_MAX_BYTES,
+                        Units.NONE,
+                        Setting.CHUNK_MAX_BYTES,
+                        65_536L,
+                        Setting.LATE,
+                        "refuse"),
                 createdMs,
                 false);
     }
@@ -99,7 +105,10 @@ class StreamRecordsIT {
         StreamRecord record = record("quakes", 1, 5);
         records.create(record);
         StreamRecord changed = new StreamRecord(
-                record.id(), Map.of(Setting.STRIPES, 1L, Setting.ROLL, "hourly", Setting.LIVE_MAX_EVENTS, 7L), 5, false);
+                record.id(),
+                Map.of(Setting.STRIPES, 1L, Setting.ROLL, "hourly", Setting.LIVE_MAX_EVENTS, 7L),
+                5,
+                false);
         records.update(changed);
         assertEquals(List.of(changed), records.list().streams());
         StreamRecord tombstone = records.bury(changed);

@@ -1,29 +1,30 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.settings.Adoption;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import dev.tidemark.event.FakeClock;
-import io.vertx.core.Future;
-import dev.tidemark.event.id.Generation;
-import java.util.List;
-import java.util.Map;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
-import io.vertx.core.Promise;
-import java.util.Random;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.StreamSettings;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 class CatalogTest {
     private static final long HOUR_MS = 3_600_000;
@@ -74,7 +75,13 @@ class CatalogTest {
     }
 
     private Catalog catalog(Map<Setting, ?> defaults) {
-        return new Catalog(store, null, StreamSettings.DEFAULT.with(defaults), FakeClock.atStart(), new Random(1), Promise::promise);
+        return new Catalog(
+                store,
+                null,
+                StreamSettings.DEFAULT.with(defaults),
+                FakeClock.atStart(),
+                new Random(1),
+                Promise::promise);
     }
 
     private Future<Void> change(CatalogEntry stream, Map<Setting, ?> changes) {
@@ -87,8 +94,11 @@ class CatalogTest {
 
     @Test
     void aRecordHasTheChoicesAndTheSettingsThatNeverChange() {
-        CatalogEntry stream = catalog(Map.of(Setting.ROLL, "hourly", Setting.TAIL_CAPACITY, 9L)).draft(NAME, Map.of(Setting.LATE, "refuse"), null);
-        assertEquals(Map.of(Setting.LATE, "refuse", Setting.ROLL, "hourly", Setting.STRIPES, 1L), stream.record().settings());
+        CatalogEntry stream = catalog(Map.of(Setting.ROLL, "hourly", Setting.TAIL_CAPACITY, 9L))
+                .draft(NAME, Map.of(Setting.LATE, "refuse"), null);
+        assertEquals(
+                Map.of(Setting.LATE, "refuse", Setting.ROLL, "hourly", Setting.STRIPES, 1L),
+                stream.record().settings());
         assertEquals(9, stream.settings().tailCapacity());
         assertTrue(stream.settings().refusesLate());
     }
@@ -122,10 +132,13 @@ class CatalogTest {
     @Test
     void changesOfDifferentAttributesAtOneTimeAreAllKept() {
         CatalogEntry stream = catalog.draft(NAME, Map.of(), SHOP);
-        List<Future<Void>> all = List.of(ends(stream, 5), change(stream, Map.of(Setting.TAIL_CAPACITY, 9L)), ends(stream, 3));
+        List<Future<Void>> all =
+                List.of(ends(stream, 5), change(stream, Map.of(Setting.TAIL_CAPACITY, 9L)), ends(stream, 3));
         store.answerAll();
         assertTrue(Future.all(all).succeeded());
-        assertEquals(List.of(1L, 2L), store.written.stream().map(StreamRecord::revision).toList());
+        assertEquals(
+                List.of(1L, 2L),
+                store.written.stream().map(StreamRecord::revision).toList());
         assertEquals(new Position(5, 0), store.written.get(1).lostThrough());
         assertEquals(9L, store.written.get(1).settings().get(Setting.TAIL_CAPACITY));
     }
@@ -156,13 +169,15 @@ class CatalogTest {
         assertNull(past.adoption());
         StreamRecord next = renewed.result().next().record();
         assertNotEquals(stream.id(), next.id());
-        assertEquals(new StreamRecord(new StreamId(NAME, next.id().generation()), past.settings(), 99, false, SHOP), next);
+        assertEquals(
+                new StreamRecord(new StreamId(NAME, next.id().generation()), past.settings(), 99, false, SHOP), next);
     }
 
     private StreamSettings found(Map<Setting, Long> defaults, Map<Setting, Long> chosen, int conflicts) {
         Catalog started = catalog(defaults);
         CatalogEntry entry = started.found(new StreamRecord(new StreamId(NAME, new Generation(1)), chosen, 0, false));
-        assertEquals(conflicts, started.conflicts().size(), () -> started.conflicts().toString());
+        assertEquals(
+                conflicts, started.conflicts().size(), () -> started.conflicts().toString());
         return entry.settings();
     }
 

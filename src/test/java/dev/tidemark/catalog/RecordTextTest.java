@@ -1,40 +1,44 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.settings.Adoption;
-import java.util.stream.Collectors;
-import java.util.EnumMap;
-import dev.tidemark.event.id.Generation;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import dev.tidemark.event.id.Position;
-import java.util.Random;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.StoredFormat;
-import java.util.stream.Stream;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
 class RecordTextTest {
-    private static final List<Object> WRITTEN = List.of(1, 7, 64, "none", "20ms", "90s", "3d", "2KiB", "5GiB", "refuse", "rescue", "hourly");
+    private static final List<Object> WRITTEN =
+            List.of(1, 7, 64, "none", "20ms", "90s", "3d", "2KiB", "5GiB", "refuse", "rescue", "hourly");
 
     private static StreamRecord record(Random random) {
         Map<Setting, Object> settings = new EnumMap<>(Map.of(Setting.STRIPES, 1L));
         for (int i = random.nextInt(40); i > 0; i--) {
-            Setting setting = Setting.values()[random.nextInt(Setting.values().length)];
+            Setting setting = List.of(Setting.values()).get(random.nextInt(Setting.values().length));
             try {
                 settings.put(setting, setting.parse(WRITTEN.get(random.nextInt(WRITTEN.size()))));
             } catch (IllegalArgumentException ofAnotherForm) {
-                continue;
+                // The setting stays as it is.
             }
         }
-        Adoption adoption = new Adoption("shop", "a \"key\" é", random.nextBoolean(), random.nextBoolean(), List.of("g"), random.nextInt(3));
-        StreamRecord.KeyEnds ends = new StreamRecord.KeyEnds(random.nextInt(9), new Position(random.nextInt(9), random.nextInt(9)));
+        Adoption adoption = new Adoption(
+                "shop", "a \"key\" é", random.nextBoolean(), random.nextBoolean(), List.of("g"), random.nextInt(3));
+        StreamRecord.KeyEnds ends =
+                new StreamRecord.KeyEnds(random.nextInt(9), new Position(random.nextInt(9), random.nextInt(9)));
         return new StreamRecord(
                 new StreamId(new StreamName("orders/é"), Generation.random(random)),
                 settings,
@@ -61,8 +65,10 @@ class RecordTextTest {
         StreamRecord record = record(new Random(1));
         String file = RecordText.file(record).strip();
         String description = RecordText.description(record);
-        IntStream.range(0, file.length()).forEach(end -> assertThrows(IOException.class, () -> RecordText.parse(file.substring(0, end))));
-        IntStream.range(0, description.length()).forEach(end -> assertNull(RecordText.described("s", description.substring(0, end))));
+        IntStream.range(0, file.length())
+                .forEach(end -> assertThrows(IOException.class, () -> RecordText.parse(file.substring(0, end))));
+        IntStream.range(0, description.length())
+                .forEach(end -> assertNull(RecordText.described("s", description.substring(0, end))));
     }
 
     /** If this fails for a new setting, give that its format in {@link StoredFormat}. */

@@ -1,7 +1,5 @@
 package dev.tidemark.fold;
 
-import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.event.settings.StreamSettings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,8 +10,9 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.archive.Sample;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Generation;
@@ -22,6 +21,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.livelog.FakeLiveLog;
@@ -116,7 +116,7 @@ class FoldWorkersTest {
             await(lanes.deploy(vertx, id -> {}));
             FixedStream stream = new FixedStream(new StreamId(new StreamName("gone"), new Generation(1)), Map.of());
             StreamRecord record = new StreamRecord(stream.id(), Map.of(), 1, false);
-await(store.get().create(entry(record)));
+            await(store.get().create(entry(record)));
             await(lanes.fold(stream));
             await(store.get().bury(record));
             await(store.get().remove(record));
@@ -173,7 +173,10 @@ await(store.get().create(entry(record)));
                     archive, records, liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id));
             store.found(entry(record));
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
-            await(store.rename(record, entry(new StreamRecord(past, Map.of(), 1, false)), entry(new StreamRecord(next, Map.of(), 2, false, record.adoption()))));
+            await(store.rename(
+                    record,
+                    entry(new StreamRecord(past, Map.of(), 1, false)),
+                    entry(new StreamRecord(next, Map.of(), 2, false, record.adoption()))));
             assertThrows(Problem.class, () -> store.archive(old));
             ArchiveContract.fold(store.archive(next), next.generation(), Sample.run(0, 1, 3));
             assertEquals(3, store.archive(next).events());

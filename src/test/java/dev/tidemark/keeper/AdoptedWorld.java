@@ -1,8 +1,8 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.StoredRequest;

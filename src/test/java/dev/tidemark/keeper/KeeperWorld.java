@@ -1,12 +1,12 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.catalog.StreamRecord;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.archive.data.ReservationFile.Reservation;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.FakeClock;
@@ -38,7 +38,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -90,8 +89,7 @@ public final class KeeperWorld implements SealedChunks {
     KeeperWorld(Map<Setting, ?> chosen, KeeperLimits limits) {
         this.chosen = chosen;
         this.limits = limits;
-        succeeded(
-                liveLog.create(STREAM, StreamSettings.DEFAULT.with(chosen).stripes(), "{}"));
+        succeeded(liveLog.create(STREAM, StreamSettings.DEFAULT.with(chosen).stripes(), "{}"));
         boot(true);
     }
 
@@ -169,7 +167,10 @@ public final class KeeperWorld implements SealedChunks {
                 new KeeperCounters());
         StreamSettings settings = StreamSettings.DEFAULT.with(chosen);
         stream = new KeeperStream(
-                new CatalogEntry(new StreamRecord(STREAM, chosen, checked.wallMs(), false), settings), streamIsNew, this::openStripes, changed -> {});
+                new CatalogEntry(new StreamRecord(STREAM, chosen, checked.wallMs(), false), settings),
+                streamIsNew,
+                this::openStripes,
+                changed -> {});
         keeper.connect().onComplete(decided -> {});
     }
 

@@ -1,17 +1,19 @@
 package dev.tidemark.keeper;
 
-import org.junit.jupiter.api.BeforeEach;
-import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 class MemoryPoolTest {
     private static final long MIB = 1 << 20;
 
     private final MemoryPool pool = new MemoryPool();
-    private final List<MemoryBudget> shards = Stream.generate(() -> new MemoryBudget(120 * MIB, pool)).limit(12).toList();
+    private final List<MemoryBudget> shards =
+            Stream.generate(() -> new MemoryBudget(120 * MIB, pool)).limit(12).toList();
 
     @BeforeEach
     void join() {

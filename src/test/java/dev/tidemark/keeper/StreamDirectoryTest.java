@@ -1,20 +1,17 @@
 package dev.tidemark.keeper;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class StreamDirectoryTest {
@@ -23,7 +20,8 @@ class StreamDirectoryTest {
         FakeClock clock = FakeClock.atStart();
         KeeperGroup noKeepers = new KeeperGroup(
                 null, clock, 0, null, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
-        StreamDirectory directory = new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
+        StreamDirectory directory =
+                new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
         for (String name : List.of("b", "a/1", "é", "a", "c")) {
             StreamId id = new StreamId(new StreamName(name), new Generation(1));
             directory.found(new CatalogEntry(new StreamRecord(id, Map.of(), 0, false), StreamSettings.DEFAULT));

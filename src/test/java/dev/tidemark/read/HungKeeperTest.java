@@ -1,24 +1,22 @@
 package dev.tidemark.read;
 
-import dev.tidemark.catalog.Catalog;
-import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.catalog.StreamRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.MemoryArchive;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.ArchivedState;
@@ -29,7 +27,6 @@ import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.NoSources;
 import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;

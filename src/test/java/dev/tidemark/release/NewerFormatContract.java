@@ -1,12 +1,5 @@
 package dev.tidemark.release;
 
-import dev.tidemark.server.Api;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
-import java.time.Duration;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.tidemark.server.Signals;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,19 +7,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.server.Api;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.server.Signals;
 import dev.tidemark.server.TestJvms;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A build refuses each place that is marked with a newer format, and changes nothing there. */
 abstract class NewerFormatContract {
@@ -34,6 +34,7 @@ abstract class NewerFormatContract {
     static final ConditionFactory SOON = Awaitility.await().atMost(Duration.ofMinutes(1));
     /** One stream of each shard. */
     static final List<String> STREAMS = List.of("a", "b");
+
     private static final String NEW_SETTING = "{\"late\":\"refuse\"}";
 
     @TempDir
@@ -125,7 +126,8 @@ abstract class NewerFormatContract {
     void aServerMarksItsDirectoryAndItsTierBeforeItStoresANewerSetting() throws IOException {
         Path tier = work.resolve("next-tier");
         Map<String, String> settings = Release.withTier(tier);
-        try (ServerProcess next = ServerProcess.launchJar(NextBuild.jar(work), work.resolve("next"), settings, "serve", "--port", "0")) {
+        try (ServerProcess next =
+                ServerProcess.launchJar(NextBuild.jar(work), work.resolve("next"), settings, "serve", "--port", "0")) {
             assertEquals(201, next.api().append("a", List.of("1")).status());
             assertFalse(isMarked(tier));
             assertEquals(201, next.api().put("b", NEW_SETTING).status());
@@ -142,7 +144,8 @@ abstract class NewerFormatContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aClusterStoresANewerSettingOnlyWithoutOlderNodesAndAPausedOneGetsNoShardBack(boolean redisIsEmptied) throws Exception {
+    void aClusterStoresANewerSettingOnlyWithoutOlderNodesAndAPausedOneGetsNoShardBack(boolean redisIsEmptied)
+            throws Exception {
         Path tier = work.resolve("mixed");
         String nextJar = NextBuild.jar(work);
         try (RedisProcess redis = RedisProcess.start();
@@ -162,7 +165,10 @@ abstract class NewerFormatContract {
                 Signals.send("STOP", old.pid());
                 SOON.until(() -> next.api().put(ofNext, NEW_SETTING).status() == 200);
                 assertTrue(serves(next, 2));
-                STREAMS.forEach(stream -> assertEquals(200, next.api().fold(stream).status()));
+                // The record goes to the tier with the next events.
+                assertEquals(201, next.api().append(ofNext, List.of("2")).status());
+                STREAMS.forEach(
+                        stream -> assertEquals(200, next.api().fold(stream).status()));
             }
             if (redisIsEmptied) {
                 redis.ask("FLUSHALL");
@@ -178,13 +184,22 @@ abstract class NewerFormatContract {
                 SOON.until(() -> serves(again, 2));
                 assertEquals("refuse", late(again, ofNext));
                 for (String stream : STREAMS) {
-                    assertEquals(1, again.api().lines(Api.stream(stream) + "/events?limit=1").get(0).getInteger("data"));
+                    assertEquals(
+                            1,
+                            again.api()
+                                    .lines(Api.stream(stream) + "/events?limit=1")
+                                    .get(0)
+                                    .getInteger("data"));
                 }
             }
         }
     }
 
     private static String late(ServerProcess node, String stream) {
-        return node.api().get(Api.stream(stream)).json().getJsonObject("settings").getString("late");
+        return node.api()
+                .get(Api.stream(stream))
+                .json()
+                .getJsonObject("settings")
+                .getString("late");
     }
 }

@@ -1,17 +1,18 @@
 package dev.tidemark.release;
 
-import java.nio.file.Files;
-import java.io.IOException;
-import java.nio.file.Path;
-import dev.tidemark.server.ServerProcess;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.server.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import javax.tools.ToolProvider;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** A later version of the server: this build with another {@link StoredFormat}, in which the setting {@code late} is new. */
 final class NextBuild {
@@ -31,12 +32,19 @@ final class NextBuild {
 
     /** Makes a jar that has the one class, and takes all others from this build. */
     static String jar(Path folder) throws IOException {
-        Path source = Files.writeString(folder.resolve("StoredFormat.java"), SOURCE.formatted(StoredFormat.newest() + 1));
-        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", "-cp", ServerProcess.jar(), source.toString()));
+        Path source =
+                Files.writeString(folder.resolve("StoredFormat.java"), SOURCE.formatted(StoredFormat.newest() + 1));
+        assertEquals(
+                0,
+                ToolProvider.getSystemJavaCompiler()
+                        .run(null, null, null, "-proc:none", "-cp", ServerProcess.jar(), source.toString()));
         Path jar = folder.resolve("next.jar");
         try (JarFile present = new JarFile(ServerProcess.jar())) {
             Manifest manifest = present.getManifest();
-            manifest.getMainAttributes().put(Attributes.Name.CLASS_PATH, Path.of(present.getName()).toUri().toString());
+            manifest.getMainAttributes()
+                    .put(
+                            Attributes.Name.CLASS_PATH,
+                            Path.of(present.getName()).toUri().toString());
             try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
                 out.putNextEntry(new JarEntry("dev/tidemark/event/StoredFormat.class"));
                 Files.copy(folder.resolve("StoredFormat.class"), out);

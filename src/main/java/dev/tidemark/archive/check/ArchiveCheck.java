@@ -1,13 +1,13 @@
 package dev.tidemark.archive.check;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.OpenFiles;
 import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.Finding.Kind;

@@ -1,8 +1,8 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package dev.tidemark.archive.store;
 
-import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
@@ -8,7 +7,6 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.check.ProvenEnd;
@@ -16,8 +14,10 @@ import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.Preallocation;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;

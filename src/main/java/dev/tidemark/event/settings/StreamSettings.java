@@ -64,8 +64,10 @@ public record StreamSettings(Map<Setting, Object> values) {
                 numberOr(chosen, Setting.ARCHIVE_MAX_AGE, Long.MAX_VALUE));
         long chunkMsMax = Math.max(1, most - numberOr(chosen, Setting.ACCEPTANCE_WINDOW, 0));
         long chunkMs = numberOr(chosen, Setting.CHUNK_DURATION, Math.min(chunkDurationMs(), chunkMsMax));
-        long windowMs = numberOr(chosen, Setting.ACCEPTANCE_WINDOW, Math.min(acceptanceWindowMs(), Math.max(0, most - chunkMs)));
-        long liveMs = numberOr(chosen, Setting.LIVE_MAX_AGE, Math.max(chunkMs + windowMs, Math.min(liveMaxAgeMs(), most)));
+        long windowMs = numberOr(
+                chosen, Setting.ACCEPTANCE_WINDOW, Math.min(acceptanceWindowMs(), Math.max(0, most - chunkMs)));
+        long liveMs =
+                numberOr(chosen, Setting.LIVE_MAX_AGE, Math.max(chunkMs + windowMs, Math.min(liveMaxAgeMs(), most)));
         Map<Setting, Object> fitting = new EnumMap<>(Setting.class);
         fitting.put(Setting.CHUNK_DURATION, chunkMs);
         fitting.put(Setting.ACCEPTANCE_WINDOW, windowMs);

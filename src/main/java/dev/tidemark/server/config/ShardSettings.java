@@ -1,7 +1,7 @@
 package dev.tidemark.server.config;
 
-import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.redis.RedisAddress;

@@ -1,21 +1,21 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.tier.FormatMark;
-import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;

@@ -1,15 +1,15 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.TierOwner;

@@ -1,12 +1,12 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.stream.LiveStream;

@@ -1,27 +1,18 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.id.Generation;
-import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Adoption;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisLiveLog;
-import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the descriptions of a shard's streams. The next owner never sees this disk, so each change is in Redis first, where

@@ -1,11 +1,11 @@
 package dev.tidemark.shard.state;
 
-import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.archive.Archive;
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisLiveLog;

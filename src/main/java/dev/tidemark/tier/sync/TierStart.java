@@ -1,7 +1,7 @@
 package dev.tidemark.tier.sync;
 
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.Restore;

@@ -1,10 +1,11 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.DataDirectory;
-import io.vertx.core.Future;
-import dev.tidemark.shard.ShardOptions;
-import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.shard.ShardOptions;
+import io.vertx.core.Future;
+
 /** Each owner has the same data directory. */
 class LocalStateIT extends ShardStateContract {
     @Override

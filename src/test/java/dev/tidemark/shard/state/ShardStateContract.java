@@ -1,40 +1,41 @@
 package dev.tidemark.shard.state;
 
-import org.junit.jupiter.api.AfterEach;
-import dev.tidemark.archive.ArchiveAppender;
-import org.junit.jupiter.api.BeforeEach;
-import dev.tidemark.runtime.Clock;
-import dev.tidemark.server.config.Configuration;
-import dev.tidemark.server.config.ConfigurationKey;
-import dev.tidemark.server.config.ConfigurationLoader;
-import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.shard.DataLock;
-import java.nio.file.Files;
-import io.vertx.core.Future;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import java.util.Map;
-import dev.tidemark.keeper.MemoryPool;
-import dev.tidemark.event.NewEvent;
-import java.nio.file.Path;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.RedisProcess;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.shard.Shard;
-import dev.tidemark.shard.ShardOptions;
-import dev.tidemark.server.config.ShardSettings;
-import dev.tidemark.runtime.StartSteps;
-import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.id.StreamName;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import io.vertx.core.Vertx;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.shard.DataLock;
+import dev.tidemark.shard.Shard;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The things that the next owner of a shard finds, whichever {@link ShardState} it has. Each owner here ends as a killed one does: without a last
@@ -80,10 +81,14 @@ abstract class ShardStateContract {
                 Map.of("TIDEMARK_REDIS_URL", redis.address().toString(), "TIDEMARK_REDIS_REPLICAS", "0"),
                 Map.of(
                         ConfigurationKey.DATA, work.resolve("data").toString(),
-                        ConfigurationKey.TIER_URL, Files.createDirectories(work.resolve("tier")).toUri().toString()),
+                        ConfigurationKey.TIER_URL,
+                                Files.createDirectories(work.resolve("tier"))
+                                        .toUri()
+                                        .toString()),
                 Configuration.Start.NORMAL);
         ShardOptions options = options(new ShardSettings(configuration), owners);
-        state = await(DataLock.take(vertx, options.data(), false, steps).compose(data -> open(options, owners, data, steps)));
+        state = await(
+                DataLock.take(vertx, options.data(), false, steps).compose(data -> open(options, owners, data, steps)));
         shard = await(Shard.start(vertx, options, state, new MemoryPool(), steps, clock));
         Shard started = shard;
         steps.undoBy(() -> {
@@ -102,7 +107,8 @@ abstract class ShardStateContract {
 
     private Position append(LiveStream stream) throws Exception {
         List<NewEvent> events = List.of(NewEvent.json(new byte[] {'1'}));
-        return await(shard.figures().keepers().append(stream, 0, events, null, null)).highest();
+        return await(shard.figures().keepers().append(stream, 0, events, null, null))
+                .highest();
     }
 
     private Position keep() throws Exception {

@@ -2,12 +2,13 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.tier.FormatMark;
-import dev.tidemark.shard.FormatMarks;
-import io.vertx.core.Future;
-import dev.tidemark.shard.ShardOptions;
-import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.shard.FormatMarks;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.tier.FormatMark;
+import io.vertx.core.Future;
+
 /** Each owner has a new data directory. */
 class SharedStateIT extends ShardStateContract {
     @Override
@@ -17,7 +18,8 @@ class SharedStateIT extends ShardStateContract {
 
     @Override
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
-        FormatGate ofOneShard = new FormatMarks(vertx, format -> FormatMark.write(options.tier().url().open(), format, work));
+        FormatGate ofOneShard = new FormatMarks(
+                vertx, format -> FormatMark.write(options.tier().url().open(), format, work));
         return new TakeOver(vertx, options, owner, steps, clock).open(data, false, ofOneShard);
     }
 }
