@@ -82,10 +82,7 @@ public final class HostedShard {
      */
     public Future<Void> leave(boolean inOrder) {
         Shard shard = running;
-        if (shard == null) {
-            return Future.succeededFuture();
-        }
-        return inOrder ? shard.handOver().release() : shard.handOver().abandon();
+        return shard == null ? Future.succeededFuture() : shard.handOver().leave(inOrder);
     }
 
     /** True from the beginning of {@link #stop} on. Any thread. */

@@ -49,7 +49,6 @@ public final class IdReservation {
     private final AtomicBoolean raising = new AtomicBoolean();
     private final AtomicLong usedMs = new AtomicLong();
     private volatile long highMs;
-    private volatile boolean written;
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
     private volatile long frontiersMs;
 
@@ -141,7 +140,7 @@ public final class IdReservation {
 
     /** The frontiers that are further than a stop at {@code stoppedMs} would tell. */
     private Map<StreamId, Position> frontiersAfter(long stoppedMs, Collection<? extends LiveStream> streams) {
-        Stop plain = new Stop(stoppedMs, Map.of());
+        Stop plain = new Stop(stoppedMs, Map.of(), true);
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (LiveStream stream : streams) {
             if (!stream.settings().arrivesInOrder()) {
@@ -166,15 +165,10 @@ public final class IdReservation {
      * @param folded false if a shard was handed over: its newest events are only in Redis
      */
     public record Stop(long ms, Map<StreamId, Position> frontiers, boolean folded) {
-        public static final Stop NONE = new Stop(0, Map.of());
+        public static final Stop NONE = new Stop(0, Map.of(), true);
 
         public Stop {
             frontiers = Map.copyOf(frontiers);
-        }
-
-        /** A stop with everything folded. */
-        public Stop(long ms, Map<StreamId, Position> frontiers) {
-            this(ms, frontiers, true);
         }
 
         /** The latest time of a frontier. */
@@ -235,7 +229,7 @@ public final class IdReservation {
 
     /** Moves H above {@code ms} early enough, so that appends needn't wait. */
     public void ensure(long ms) {
-        if (highMs - ms < LOW_MS || !written) {
+        if (highMs - ms < LOW_MS) {
             raise(ms);
         }
     }
@@ -248,7 +242,15 @@ public final class IdReservation {
         ensure(ms);
     }
 
-    /** Starts to move H above {@code ms}, unless H is being moved already. Ask {@link #highMs} again later. */
+    /** True if ids below that time are reserved, or if none are left; otherwise H is being raised. */
+    public boolean covers(long endMs) {
+        if (endMs > highMs && endMs <= EventId.LAST_MS) {
+            raise(endMs);
+        }
+        return endMs <= highMs || endMs > EventId.LAST_MS;
+    }
+
+    /** Starts to move H above {@code ms}, unless H is being moved already. */
     public void raise(long ms) {
         if (!raising.compareAndSet(false, true)) {
             return;
@@ -259,7 +261,6 @@ public final class IdReservation {
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
                 highMs = Math.max(highMs, target);
-                written = true;
             }
             raising.set(false);
         });

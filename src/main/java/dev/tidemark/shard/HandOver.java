@@ -65,6 +65,11 @@ public final class HandOver {
         return shard.foldOpenStreams().transform(folded -> shard.upload());
     }
 
+    /** @param inOrder false if another node has the streams already */
+    public Future<Void> leave(boolean inOrder) {
+        return inOrder ? release() : abandon();
+    }
+
     /**
      * Leaves Redis to the next owner, once every append is answered. Events that Redis has lost are uploaded first. If that isn't possible,
      * this call fails, and the stripe's fence tells the next owner of the loss.

@@ -55,7 +55,7 @@ record HandOverParts(
 
     @Override
     public Future<Void> upload() {
-        return tier.uploadAll().compose(uploaded -> tier.reached());
+        return tier.uploadAll(false).compose(uploaded -> tier.reached());
     }
 
     @Override

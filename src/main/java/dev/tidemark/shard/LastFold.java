@@ -119,8 +119,10 @@ final class LastFold {
 
     /** True if the archive accounts for every event that is known to be acknowledged. Events in an acceptance window are only in Redis. */
     boolean hasAllAcknowledged(LiveStream stream) {
-        ArchiveCount count = store.archive(stream.id()).count();
-        LastAcknowledged last = ids.ids.acknowledged();
+        return hasAll(stream, store.archive(stream.id()).count(), ids.ids.acknowledged());
+    }
+
+    static boolean hasAll(LiveStream stream, ArchiveCount count, LastAcknowledged last) {
         return stream.id().generation().isAdopted()
                 || IntStream.range(0, stream.stripes())
                         .allMatch(stripe ->
@@ -128,10 +130,15 @@ final class LastFold {
                                         <= count.of(stripe).total());
     }
 
+    /** True if folded streams leave nothing open. A loss that no event follows isn't archived, so the next start must look for it again. */
+    static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
+        return folded.stream().noneMatch(LiveStream::hasLossAtEnd);
+    }
+
     private Future<Boolean> foldAll(long timeoutMs) {
         return Future.join(Future.join(unfolded().stream().map(this::fold).toList()), foldClosed())
                 .timeout(timeoutMs, TimeUnit.MILLISECONDS)
-                .map(folded -> streams.stream().noneMatch(LiveStream::hasLossAtEnd))
+                .map(folded -> mayStopInOrder(streams))
                 .otherwise(failure -> {
                     if (failure instanceof TimeoutException) {
                         LOG.warn("shutdown_timeout is over: what isn't folded is still in Redis");

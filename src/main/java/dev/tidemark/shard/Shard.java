@@ -36,6 +36,7 @@ import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.state.ShardState;
+import dev.tidemark.shard.state.Succession;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.Streams;
@@ -276,8 +277,8 @@ public final class Shard {
 
     /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
     public boolean isFenced() {
-        return liveLog.isFenced()
-                || Objects.requireNonNull(state.found().tierOwner()).isFenced();
+        return Succession.isFenced(
+                liveLog.isFenced(), Objects.requireNonNull(state.found().tierOwner()));
     }
 
     // ---- for the process

@@ -37,9 +37,8 @@ final class ShardIds {
         this.vertx = vertx;
         this.state = state;
         ShardState.Found found = state.found();
-        AcknowledgedFile opened = found.data().acknowledged();
-        steps.undoBy(() -> vertx.executeBlocking(Executors.callable(opened::close)));
-        acknowledged = opened;
+        acknowledged = found.data().acknowledged();
+        steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
         file = found.data().reservation();
         archived = found.archive().newest();
         before = RecoveredState.of(new Evidence(

@@ -1,7 +1,6 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
@@ -139,13 +138,7 @@ final class StreamUpload {
     }
 
     void storeRecord() throws IOException {
-        String record;
-        try {
-            record = archive().copy(Position.ZERO).record();
-        } catch (IOException e) {
-            throw Disk.failed("the record of a stream can't be read", e);
-        }
-        var unused = objects.records.store(id(), record);
+        var unused = objects.records.store(id(), objects.recordOf(archive()));
         uncompared = false;
     }
 

@@ -2,12 +2,13 @@ package dev.tidemark.tier;
 
 import dev.tidemark.runtime.Clock;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,15 +32,13 @@ final class TierDeletions {
     private final Clock clock;
     private final TierFigures figures;
 
-    private final Deque<Replaced> replaced = new ArrayDeque<>();
     private final Deque<Deletion> due = new ConcurrentLinkedDeque<>();
-    private final List<Deletion> failed = new ArrayList<>();
+    /** Replaced segments and failed deletions, the first that becomes due at the head. */
+    private final Queue<Later> later = new PriorityQueue<>((one, other) -> Long.signum(one.dueNs - other.dueNs));
     /** Names whose last deletion has failed. */
     private final Set<String> stuck = new HashSet<>();
 
-    private long retryAtNs;
-
-    private record Replaced(String name, long atNs) {}
+    private record Later(Deletion deletion, long dueNs) {}
 
     private record Deletion(String name, Runnable afterwards) {}
 
@@ -58,7 +57,7 @@ final class TierDeletions {
     }
 
     void afterReaders(String name) {
-        replaced.add(new Replaced(name, clock.monotonicNs()));
+        later.add(new Later(new Deletion(name, () -> {}), clock.monotonicNs() + REPLACED_NS));
     }
 
     /** Deletes {@code last} once all the others are gone, and then calls {@code done}. Any thread. */
@@ -80,12 +79,8 @@ final class TierDeletions {
      */
     boolean turn() throws IOException {
         long sinceNs = clock.monotonicNs();
-        while (!replaced.isEmpty() && sinceNs - replaced.element().atNs() > REPLACED_NS) {
-            soon(replaced.remove().name());
-        }
-        if (sinceNs - retryAtNs >= 0) {
-            due.addAll(failed);
-            failed.clear();
+        while (!later.isEmpty() && sinceNs - later.element().dueNs() >= 0) {
+            due.add(later.remove().deletion());
         }
         int size = 1;
         while (!due.isEmpty() && clock.monotonicNs() - sinceNs < TURN_NS) {
@@ -94,9 +89,9 @@ final class TierDeletions {
             while (wave.size() < size && !due.isEmpty()) {
                 wave.add(due.remove());
             }
-            int failedBefore = failed.size();
+            int laterBefore = later.size();
             SideBySide.run(wave, this::attempt, this::ended);
-            if (failed.size() - failedBefore == wave.size()) {
+            if (later.size() - laterBefore == wave.size()) {
                 return false;
             }
             size = Math.min(SideBySide.THREADS, 2 * size);
@@ -122,10 +117,7 @@ final class TierDeletions {
             }
             return;
         }
-        if (failed.isEmpty()) {
-            retryAtNs = clock.monotonicNs() + RETRY_NS;
-        }
-        failed.add(deletion);
+        later.add(new Later(deletion, clock.monotonicNs() + RETRY_NS));
         stuck.add(deletion.name());
         figures.deletionFailed(
                 String.valueOf(Objects.requireNonNull(tried.failure()).getMessage()));

@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * an old server that comes back overwrites nothing. A new segment counts only after a look at the owner ({@link OwnerLook}). Nothing is
  * removed before what replaces it is stored. Calls block. One thread at a time for each stream; the others only on the uploading thread.
  */
-final class TierObjects {
+class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
     /** A newest segment below this size is written again with what came since, so that there are few objects. */
     private static final long SMALL_BYTES = 2 << 20;
@@ -43,7 +44,6 @@ final class TierObjects {
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
-    private final TierWriter writer;
     private final TierFigures figures;
     /** There if the data directory lacks events that only the tier has. */
     private final Path needed;
@@ -51,6 +51,7 @@ final class TierObjects {
     private final Clock clock;
 
     final OwnerLook look;
+    final TierWriter writer;
     final TierRecords records;
     final TierDeletions deletions;
 
@@ -63,14 +64,14 @@ final class TierObjects {
      * @param lost number of events that the archive had recorded as lost at the segment's end
      * @param full true if the segment can't take more events. Its packed size doesn't tell that.
      */
-    private record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
+    record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
 
     /** A segment that is stored, but doesn't count before {@link #confirm}. */
     static final class Unconfirmed {
         private final StreamObjects objects;
         private final Foot foot;
 
-        private Unconfirmed(StreamObjects objects, Foot foot) {
+        Unconfirmed(StreamObjects objects, Foot foot) {
             this.objects = objects;
             this.foot = foot;
         }
@@ -184,6 +185,15 @@ final class TierObjects {
         }
     }
 
+    /** The text of an archive's record. A simulation, which has no files, overrides this. */
+    String recordOf(ArchiveReader archive) {
+        try {
+            return archive.copy(Position.ZERO).record();
+        } catch (IOException e) {
+            throw Disk.failed("the record of a stream can't be read", e);
+        }
+    }
+
     /** Begins the removal of a deleted stream. */
     void bury(StreamId stream) throws IOException {
         records.bury(stream, owner.isAppointed());
@@ -268,9 +278,10 @@ final class TierObjects {
         }
     }
 
-    /** Stores what follows {@code after}; null if that adds nothing to the segments. */
-    private @Nullable Unconfirmed storeFrom(
-            StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after) throws IOException {
+    /** Stores what follows {@code after}; null if that adds nothing to the segments. A simulation, which has no files, overrides this. */
+    @Nullable
+    Unconfirmed storeFrom(StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after)
+            throws IOException {
         Path file = writer.scratch();
         try {
             ArchiveCopy copy = archive.copy(after);

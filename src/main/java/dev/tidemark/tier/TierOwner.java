@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +38,6 @@ public final class TierOwner {
     private final String server;
     private final Path data;
     private final long shardEpoch;
-    /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */
-    private final boolean appointed;
 
     /** Name of our object; empty before {@link #begin}. */
     private String name = "";
@@ -58,18 +57,18 @@ public final class TierOwner {
      */
     public TierOwner(ObjectStore store, String id, long shardEpoch, Path data) {
         this.store = store;
-        this.appointed = shardEpoch > 0;
         this.shardEpoch = shardEpoch;
         this.server = server(id);
         this.data = data;
     }
 
     private String server(String id) {
-        return appointed ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
+        return isAppointed() ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
     }
 
+    /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */
     boolean isAppointed() {
-        return appointed;
+        return shardEpoch > 0;
     }
 
     /** True if the last owner of a store was a shard's server. */
@@ -84,13 +83,13 @@ public final class TierOwner {
 
     /** Lists the tier for a restore. Uploads go on from the same listing, so that a segment that arrives late can't put S above W. */
     public TierListing listForRestore() throws IOException {
-        restored = TierListing.of(store, appointed);
+        restored = TierListing.of(store, isAppointed());
         return restored;
     }
 
     /** The listing that uploads go on from. */
     TierListing listForUploads() throws IOException {
-        TierListing listing = restored == null ? TierListing.of(store, appointed) : restored;
+        TierListing listing = restored == null ? TierListing.of(store, isAppointed()) : restored;
         restored = null;
         return listing;
     }
@@ -145,11 +144,29 @@ public final class TierOwner {
         store.putText(after(name, server(STOPPED)), mark.format(), data.resolve("owner.part"));
     }
 
-    /** The mark in the claim that {@link #newest} has found; null if that owner didn't stop with everything copied. */
-    public @Nullable StopMark newestMark() throws IOException {
-        return last(claims).endsWith(STOPPED)
+    /** The mark in the claim that {@link #newest} has found; null if there is none, or if the restored archives aren't those of the mark. */
+    public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
+        StopMark mark = last(claims).endsWith(STOPPED)
                 ? StopMark.parse(StreamObjects.text(store, claims.get(claims.size() - 1)))
                 : null;
+        if (mark == null || isWhole.test(mark)) {
+            return mark;
+        }
+        LOG.warn("the last server stopped in order, but the tier doesn't have what that server left there");
+        return null;
+    }
+
+    /**
+     * The {@link #newestMark} for a single server on a new data directory. Our claim ends the mark before any client comes. If the process
+     * ends in between, the next start announces a possible loss.
+     */
+    public @Nullable StopMark inherit(Predicate<StopMark> isWhole) throws IOException {
+        String newest = newest();
+        StopMark mark = newestMark(isWhole);
+        if (mark != null) {
+            succeed(newest);
+        }
+        return mark;
     }
 
     /**
@@ -158,7 +175,7 @@ public final class TierOwner {
      */
     long begin(String newest) throws IOException {
         if (name.isEmpty() || !newest.equals(name)) {
-            if (appointed) {
+            if (isAppointed()) {
                 throw lostTo(newest);
             }
             String outdated = whyOutdated();
@@ -194,7 +211,7 @@ public final class TierOwner {
     /** Notes in the data directory of a single server that it has owned a tier, for {@link #whyOutdated}. */
     void remember() {
         try {
-            if (!appointed) {
+            if (!isAppointed()) {
                 Disk.replace(data.resolve(OWNED), server + "\n", true);
             }
         } catch (IOException e) {
@@ -217,7 +234,7 @@ public final class TierOwner {
             fenced = true;
             throw lostTo(last);
         }
-        if (appointed && !last.equals(name)) {
+        if (isAppointed() && !last.equals(name)) {
             throw lostTo(last);
         }
     }
@@ -227,6 +244,6 @@ public final class TierOwner {
                 claim.isEmpty()
                         ? "the tier is empty: perhaps its disk isn't mounted"
                         : "another server has taken the tier over (" + claim + "): nothing more is copied"
-                                + (appointed ? "" : "; give each server a prefix of its own"));
+                                + (isAppointed() ? "" : "; give each server a prefix of its own"));
     }
 }

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -86,14 +87,10 @@ public final class TierUpload {
      * A stream to copy.
      *
      * @param archive gives its local archive; fails if the stream is gone
+     * @param revision of its record, which may change without its settings
      */
     public record Source(
-            StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
-        /** A stream whose record changes only with its settings. */
-        public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive) {
-            this(id, settings, archive, 0);
-        }
-    }
+            StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {}
 
     /** Work on one stream that waits for the store. */
     private interface Step {
@@ -150,12 +147,7 @@ public final class TierUpload {
         }
     }
 
-    /** Uploads the folded events of one stream at once, because they can't wait. The safe mark tells how far that got. */
-    public void now(Source source) throws IOException {
-        now(List.of(source));
-    }
-
-    /** The same for several streams. */
+    /** Uploads the folded events of some streams at once, because they can't wait. The safe marks tell how far that got. */
     public void now(Collection<Source> urgent) throws IOException {
         try {
             failures.clear();
@@ -273,9 +265,8 @@ public final class TierUpload {
     }
 
     private void throwIfAnyFailed() throws IOException {
-        IOException first = failures.peek();
-        if (first != null) {
-            throw first;
+        if (!failures.isEmpty()) {
+            throw failures.element();
         }
     }
 
@@ -354,15 +345,11 @@ public final class TierUpload {
 
     private void tellLag() {
         long now = clock.monotonicNs();
-        int behind = 0;
-        long longestNs = 0;
-        for (StreamUpload stream : streams.values()) {
-            if (stream.behindSinceNs != 0) {
-                behind++;
-                longestNs = Math.max(longestNs, now - stream.behindSinceNs);
-            }
-        }
-        figures.behind(behind, now - longestNs);
+        LongSummaryStatistics lags = streams.values().stream()
+                .filter(stream -> stream.behindSinceNs != 0)
+                .mapToLong(stream -> now - stream.behindSinceNs)
+                .summaryStatistics();
+        figures.behind((int) lags.getCount(), now - Math.max(0, lags.getMax()));
     }
 
     // ---- uploads
@@ -412,14 +399,10 @@ public final class TierUpload {
     private List<StreamId> gone(Collection<Source> present) {
         Set<StreamId> gone = new HashSet<>(streams.keySet());
         present.forEach(source -> gone.remove(source.id()));
-        for (StreamId id : gone) {
-            StreamUpload last = Objects.requireNonNull(streams.get(id));
-            last.behindSinceNs = 0;
-            if (!last.known) {
-                streams.remove(id);
-            }
-        }
-        return gone.stream().filter(streams::containsKey).toList();
+        streams.values().removeIf(stream -> gone.contains(stream.id()) && !stream.known);
+        gone.retainAll(streams.keySet());
+        gone.forEach(id -> Objects.requireNonNull(streams.get(id)).behindSinceNs = 0);
+        return List.copyOf(gone);
     }
 
     /** Stores the tombstones of deleted streams. Later beats delete their objects. */

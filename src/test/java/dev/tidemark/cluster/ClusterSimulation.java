@@ -17,7 +17,8 @@ import java.util.Random;
  * fails over to a replica that lags, and the tier goes away. Events flow meanwhile, and {@link SimulatedShard} checks the invariants. When all
  * that has ended, each shard is served, the spread is even, and all events reach the tier.
  *
- * <p>The nodes are real, and so are the take-over, recovery and hand-over of their servers. {@link TakeOverOrdersTest} spells out some rare orders of their steps.
+ * <p>The nodes are real, and so are the claims, recovery and hand-over of each {@link SimulatedServer}.
+ * {@link TakeOverOrdersTest} spells out some rare orders of their steps.
  */
 final class ClusterSimulation implements Simulation {
     private static final int SHARDS = 12;
@@ -154,11 +155,12 @@ final class ClusterSimulation implements Simulation {
         SimulatedLoop loop = new SimulatedLoop(clock);
         SimulatedServer server =
                 redis.newServer(shard, "unheard", redis.epoch(shard) + 1, SimulatedMachine.stepwise(clock, loop));
-        Future<Void> started = new SimulatedTakeOver(server).start(false);
-        while (!started.isComplete() && !server.hasClaimedTier()) {
+        SimulatedTakeOver takeOver = new SimulatedTakeOver(server);
+        Future<Void> started = takeOver.start(false);
+        while (!started.isComplete() && !takeOver.hasClaimedTier) {
             loop.run(1);
         }
-        if (server.hasClaimedTier()) {
+        if (takeOver.hasClaimedTier) {
             trace("the tier is claimed by " + server);
         }
     }

@@ -371,8 +371,10 @@ class NodeTest {
     void aFencedServerIsReplacedAtOnce() {
         start(1);
         SimulatedServer fenced = cluster.nodes.get(0).servers.get(0);
-        fenced.shard.tier.succeed(fenced.shard.tier.newest(), 2, "undone");
-        fenced.checkTier();
+        SimulatedServer undone = new SimulatedServer(fenced.shard, "undone", 2, Mutant.NONE, fenced.machine);
+        undone.tier.see();
+        undone.tier.succeed();
+        fenced.tier.look();
         assertWithin(600, cluster.servedAfterMs());
         assertEquals(13, cluster.starts());
     }

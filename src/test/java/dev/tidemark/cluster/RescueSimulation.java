@@ -31,6 +31,7 @@ final class RescueSimulation implements Simulation {
     private final FakeClock clock = FakeClock.atStart();
     private final SimulatedLoop loop = new SimulatedLoop(clock);
     private final SimulatedShard shard = new SimulatedShard(0);
+    private final TrimRule trims = new TrimRule();
     private final List<String> trace = new ArrayList<>();
 
     private SimulatedServer owner;
@@ -53,7 +54,7 @@ final class RescueSimulation implements Simulation {
             pass(random.nextInt(1_000));
             switch (random.nextInt(16)) {
                 case 0 -> backup = shard.primary;
-                case 1 -> owner.drain(new TrimRule());
+                case 1 -> owner.drain(trims);
                 case 2 -> leave();
                 case 3 -> comeBackOlder();
                 default -> owner.write();
@@ -74,11 +75,10 @@ final class RescueSimulation implements Simulation {
         boolean dies = random.nextInt(3) == 0;
         tierAway = random.nextInt(3) == 0;
         trace.add("Redis comes back as " + backup + (dies ? ", its owner dies" : "") + (tierAway ? ", no tier" : ""));
-        boolean mayLose = dies || tierAway || !owner.hasOpened;
+        boolean mayLose = dies || tierAway || !owner.stream.open;
         if (!dies) {
             owner.reconnect();
-            boolean left = succeeds(
-                    owner.isFenced() ? handOver().abandon() : handOver().release());
+            boolean left = succeeds(handOver().leave(!owner.isFenced()));
             if (!owner.isFenced() && !left) {
                 check(tierAway, "a hand-over fails although the tier answers");
                 // The stripe's fence tells of this loss, and this Redis has no fences.

@@ -2,7 +2,6 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.shard.HandOver;
 import dev.tidemark.shard.PortMutants;
-import dev.tidemark.tier.SimulatedSegments.Upload;
 import io.vertx.core.Future;
 
 /** A simulated server behind the ports of the real {@link HandOver}. Its stream has no window, and never ends with a loss. */
@@ -22,17 +21,17 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
 
     @Override
     public boolean isUndone() {
-        return server.undone;
+        return server.prefix.isUndone();
     }
 
     @Override
     public boolean hasUrgent() {
-        return server.hasUrgent();
+        return server.tier.hasUrgent();
     }
 
     @Override
     public boolean hasLossAtEnd() {
-        return false;
+        return server.stream.hasLossAtEnd();
     }
 
     @Override
@@ -50,25 +49,18 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
             if (server.uploading) {
                 return pause(50).compose(passed -> upload());
             }
-            Upload upload = server.pack();
-            if (upload != null) {
-                upload.arrive().run();
-                server.uploaded(upload);
-            }
-            return server.checkTier() && !server.ended
-                    ? Future.succeededFuture()
-                    : Future.failedFuture("uploads have ended");
+            return server.uploadAll() ? Future.succeededFuture() : Future.failedFuture("the tier is lost");
         });
     }
 
     @Override
     public Future<Boolean> stopKeepersIfQuiet() {
-        return Future.succeededFuture(server.stopIfQuiet());
+        return Future.succeededFuture(server.stopWriter());
     }
 
     @Override
     public void endFoldsAndUploads() {
-        server.ended = true;
+        server.endUploads();
     }
 
     @Override
@@ -78,8 +70,12 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
 
     @Override
     public Future<?> leaveMark() {
-        server.leaveMark();
-        return Future.succeededFuture();
+        return server.machine
+                .atTier(() -> {
+                    server.leaveMark();
+                    return Future.succeededFuture();
+                })
+                .otherwiseEmpty();
     }
 
     @Override

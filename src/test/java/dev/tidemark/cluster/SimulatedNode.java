@@ -226,7 +226,7 @@ final class SimulatedNode implements ShardHost {
         HandOver handOver = SimulatedHandOver.of(server);
         return server.machine
                 .pause(1 + random.nextInt(inOrder ? 300 : stopMs))
-                .compose(passed -> inOrder ? handOver.release() : handOver.abandon())
+                .compose(passed -> handOver.leave(inOrder))
                 .andThen(left -> {
                     server.close();
                     servers.remove(shard);

@@ -3,15 +3,17 @@ package dev.tidemark.cluster;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
-import dev.tidemark.cluster.SimulatedShard.Keys;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.TrimRule;
-import dev.tidemark.keeper.FakeAcknowledged;
 import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.keeper.stripe.Mint;
+import dev.tidemark.livelog.redis.SimulatedClaim;
 import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.state.Succession;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.SimulatedSegments;
 import dev.tidemark.tier.SimulatedSegments.Upload;
+import dev.tidemark.tier.sync.NumberedStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -20,9 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's server with {@code redis.replicas_missing: refuse}. Its take-over, recovery, reservation of ids and hand-over are real: see
- * {@link SimulatedTakeOver} and {@link SimulatedHandOver}. So are the bound of a trim and the choice of segments. This class models the rest:
- * the connection to Redis, appends, folds and uploads. Each such step names the production code that it stands for.
+ * A shard's server with {@code redis.replicas_missing: refuse}. The real code decides about its claims to Redis and the tier, its recovery,
+ * ids, segments, trims, hand-over and marks. This class connects those parts, and has the connection to Redis and the data, a set of numbers.
+ *
+ * <p>A writer stands in for the keeper and the fold, which {@code PipelineSimulation} runs: it has one write at a time, which waits for the
+ * replica, and sees at a new connection which events Redis lacks.
  */
 final class SimulatedServer {
     /** Time after which an append is answered, although the replica hasn't confirmed it. */
@@ -32,41 +36,35 @@ final class SimulatedServer {
     final SimulatedMachine machine;
     final Mutant mutant;
     final long epoch;
+    final SimulatedClaim prefix;
+    final SimulatedSegments.Owner tier;
+    final NumberedStream stream = new NumberedStream();
     private final String node;
+
     /** True while it has connections to the primary. */
     boolean open;
     /** True once clients are let in. */
     boolean appends;
-
-    /** True if Redis has come back with an earlier owner's claim. */
-    boolean undone;
     /** True while an upload waits for its answer. */
     boolean uploading;
     /** True once uploads and trims have ended. */
     boolean ended;
 
-    /** True once the first fence has shown which events Redis has. */
-    boolean hasOpened;
-
-    private boolean keepersStopped;
+    private boolean started;
     private boolean closed;
-    private boolean tierTaken;
-    private boolean taken;
-    private boolean fenced;
+    private boolean writerStopped;
+    /** True once the present connection has read the live log, and the replica has confirmed that. */
+    private boolean resumed;
     /** Events of the write that waits for the replica; null if none waits. */
     private @Nullable BitSet waiting;
-    /** Acknowledged events in memory and in the local archive. */
-    private final BitSet events = new BitSet();
 
     private long waitingSinceMs;
+    /** Acknowledged events in memory and in the local archive. */
+    private final BitSet events = new BitSet();
     /** Writes of the reservation that wait for the replica. */
     private final List<Promise<Void>> reserving = new ArrayList<>();
 
-    /** The newest event that Redis was found to have lost. */
-    private int urgentThrough;
-
-    int watermark;
-    private SimulatedSegments.Owner tier;
+    private final Mint mint = new Mint(0);
     RecoveredState recovered;
     private IdReservation ids;
     private String redisAtStart;
@@ -77,58 +75,66 @@ final class SimulatedServer {
         this.epoch = epoch;
         this.mutant = mutant;
         this.machine = machine;
+        prefix = new SimulatedClaim(node, epoch, new OwnerKey());
+        tier = shard.tier.new Owner(epoch, stream, events, machine.clock());
     }
 
-    // ---- the prefix
+    // ---- the connection
 
-    /** {@code PrefixOwner.take}; false if a later owner has the prefix. */
-    boolean take() {
-        if (shard.primary.claim() < epoch || mutant == Mutant.CLAIMS_WITHOUT_THE_EPOCH) {
-            shard.checkSuccessor(this, epoch);
-            claim();
-            connect();
+    /** Redis as the claim sees it. The mutants hide something from the claim, or leave a command out. */
+    private final class OwnerKey implements SimulatedClaim.Redis {
+        private String written = "";
+
+        @Override
+        public String owner() {
+            String value = shard.primary.owner();
+            if (value.equals(written)) {
+                return value;
+            }
+            if (mutant == Mutant.CLAIMS_WITHOUT_THE_EPOCH && !started && shard.primary.claim() >= epoch) {
+                return value.replaceFirst("/\\d+/", "/" + (epoch - 1) + "/");
+            }
+            return mutant == Mutant.RECONNECTS_WITHOUT_THE_EPOCH && started ? "" : value;
         }
+
+        @Override
+        public void writeOwner(String value) {
+            written = value;
+            shard.claim(value, epoch);
+        }
+
+        @Override
+        public void endConnections() {
+            if (mutant != Mutant.STARTS_WITHOUT_THE_FENCE) {
+                shard.endConnections();
+            }
+        }
+    }
+
+    /** Makes the first connection; false if that is refused. */
+    boolean connect() {
+        long before = shard.primary.claim();
+        if (prefix.take()) {
+            shard.checkSuccessor(this, before);
+            connected();
+        }
+        started = true;
         return open;
     }
 
-    /** {@code PrefixOwner.check}: a server that finds another owner gives up for good. Only a missing key is written again. */
     void reconnect() {
-        boolean ours = equals(shard.primary.owner());
-        taken |= !ours && shard.primary.owner() != null && mutant != Mutant.RECONNECTS_WITHOUT_THE_EPOCH;
-        if (taken || closed) {
-            undone |= taken && shard.primary.claim() < epoch;
-            return;
-        }
-        if (!ours) {
-            claim();
-        }
-        connect();
-        BitSet lacking = (BitSet) events.clone();
-        lacking.andNot(shard.primary.live());
-        urgentThrough = Math.max(urgentThrough, lacking.length() - 1);
-    }
-
-    /** {@code Shard.isFenced}. */
-    boolean isFenced() {
-        return taken || tierTaken;
-    }
-
-    /** True if the server can append and upload, whatever it knows of that. */
-    boolean works() {
-        return open && appends && tier.isNewest();
-    }
-
-    private void claim() {
-        shard.primary = new Keys(this, epoch, shard.primary.live(), shard.primary.reservation());
-        if (mutant != Mutant.STARTS_WITHOUT_THE_FENCE) {
-            shard.endConnections();
+        if (!closed && prefix.check()) {
+            connected();
+            BitSet lacking = (BitSet) events.clone();
+            lacking.andNot(shard.primary.live());
+            stream.foldSoonThrough = Math.max(stream.foldSoonThrough, lacking.length() - 1);
         }
     }
 
-    private void connect() {
+    private void connected() {
         shard.connected.add(this);
         open = true;
-        fenced = false;
+        resumed = false;
         waiting = null;
         answerReservations(Future.failedFuture("the connection has ended"));
     }
@@ -138,23 +144,32 @@ final class SimulatedServer {
         open = false;
     }
 
-    // ---- ids
+    boolean isFenced() {
+        return Succession.isFenced(prefix.isFenced(), tier.claim);
+    }
 
-    /** Lets clients in, unless the first look at the tier finds another owner. */
+    /** True if the server can append and upload, whatever it knows of that. */
+    boolean works() {
+        return open && appends && tier.isNewest();
+    }
+
+    // ---- the reservation
+
+    /** Lets clients in, unless the first beat of the uploads fails. */
     Future<Void> begin(RecoveredState found) {
         recovered = found;
         redisAtStart = shard.redis().runId();
         ids = found.ids(
                 (highMs, fromMs) -> reserve(found.running(highMs, fromMs, ReservationFile.REPLICATED)),
                 machine.clock(),
-                new FakeAcknowledged(),
+                stream.acknowledged,
                 false);
         ids.begin();
-        appends = checkTier();
+        appends = tier.beat();
         if (!appends) {
             return Future.failedFuture("another server has the tier");
         }
-        shard.checkMarks(this, tier.safeMark(), watermark);
+        checkMarks();
         return Future.succeededFuture();
     }
 
@@ -162,18 +177,15 @@ final class SimulatedServer {
         return reserve(stopped(ReservationFile.REPLICATED));
     }
 
-    /** {@code TierStop.leaveMark}. */
     void leaveMark() {
-        if (hasOpened && tier.safeMark() >= newest() && tier.isNewest()) {
-            shard.stopMark = stopped(redisAtStart);
-        }
+        tier.leaveMark(shard.textOf(stopped(redisAtStart)));
     }
 
     private Reservation stopped(String redis) {
-        return recovered.stopped(ids, ids.handOver(List.of()), redis);
+        return recovered.stopped(ids, ids.handOver(List.of(stream)), redis);
     }
 
-    /** {@code RedisLiveLog.reserve}, which waits for the replica. */
+    /** Writes to the primary, and waits for the replica. */
     private Future<Void> reserve(Reservation reservation) {
         if (!open || !machine.reachesRedis().getAsBoolean()) {
             return Future.failedFuture("Redis can't be reached");
@@ -190,68 +202,39 @@ final class SimulatedServer {
         }
     }
 
-    // ---- the tier
+    // ---- the writer
 
-    void claimTier(long seen) {
-        tier = shard.tier.succeed(seen, epoch, node);
-        watermark = shard.tier.through();
-        shard.stopMark = null;
-    }
-
-    /** {@code TierSync.hasUrgent}. */
-    boolean hasUrgent() {
-        return urgentThrough > tier.safeMark();
-    }
-
-    boolean hasClaimedTier() {
-        return tier != null;
-    }
-
-    boolean ownsTier() {
-        return tier != null && tier.isNewest();
-    }
-
-    /** {@code TierOwner.check}. */
-    boolean checkTier() {
-        tierTaken |= !tier.isNewest();
-        return !tierTaken;
-    }
-
-    // ---- events
-
-    /**
-     * {@code RedisAppender}: the first write of a connection is the fence, and the events below it count as acknowledged. Each later write is
-     * an append. Both wait for the replica ({@code RedisLink.write}).
-     */
+    /** The first write of a connection confirms the events that Redis has. Each later write is an append. */
     void write() {
-        if (!open || waiting != null || keepersStopped) {
+        if (!open || waiting != null || writerStopped) {
             return;
         }
         waitingSinceMs = machine.clock().wallMs();
-        if (fenced) {
-            long idMs = Math.max(waitingSinceMs, Math.max(ids.startMs(), ids.usedMs() + 1));
-            ids.ensure(idMs);
-            if (idMs >= ids.highMs()) {
+        if (resumed) {
+            long nowMs = Math.max(waitingSinceMs, ids.mintFromMs());
+            if (!ids.covers(mint.endMs(nowMs, 1))) {
                 return;
             }
-            ids.used(idMs);
+            Position id = mint.next(nowMs);
+            ids.used(id.ms());
             waiting = new BitSet();
-            waiting.set(shard.append(idMs));
+            waiting.set(shard.append(id));
         } else {
             waiting = shard.live();
+            mint.startAfter(shard.idOf(Math.max(stream.watermark, waiting.length() - 1)));
         }
-        if (mutant == (fenced ? Mutant.APPENDS_WITHOUT_THE_REPLICA : Mutant.TAKES_WITHOUT_THE_REPLICA)) {
+        if (mutant == (resumed ? Mutant.APPENDS_WITHOUT_THE_REPLICA : Mutant.TAKES_WITHOUT_THE_REPLICA)) {
             accept();
         }
     }
 
-    /** {@code Keeper.stopIfQuiet}. */
-    boolean stopIfQuiet() {
+    /** Ends the writes, unless one still waits for its answer. */
+    boolean stopWriter() {
         if (!open || machine.clock().wallMs() - waitingSinceMs > APPEND_MS_MAX) {
             waiting = null;
         }
-        keepersStopped = waiting == null;
-        return keepersStopped;
+        writerStopped = waiting == null;
+        return writerStopped;
     }
 
     /** The newest event that this server knows to be acknowledged; negative if there is none. */
@@ -268,46 +251,63 @@ final class SimulatedServer {
         if (waiting != null) {
             shard.accepted(this, waiting);
             events.or(waiting);
-            fenced = true;
-            hasOpened = true;
+            stream.acknowledge(Math.max(0, newest()));
+            stream.open = true;
+            resumed = true;
             waiting = null;
         }
     }
 
-    /** {@code FoldCycle.foldAll}. Needs no Redis, so an old owner goes on with it. */
+    /** Needs no Redis, so an old owner goes on with it. */
     void fold() {
         foldThrough(newest());
     }
 
-    /** A slice of one event. */
     void foldOne() {
-        foldThrough(events.nextSetBit(watermark + 1));
+        foldThrough(events.nextSetBit(stream.watermark + 1));
     }
 
-    /** {@code FoldCycle.foldSlice}. */
-    void foldThrough(int id) {
-        watermark = Math.max(watermark, id);
+    void foldThrough(int event) {
+        stream.watermark = Math.max(stream.watermark, event);
     }
 
-    /** {@code TierUpload.upload}; null if nothing is new, or if another server has the tier. */
+    // ---- uploads and trims
+
+    /** Null if nothing is new. A server that has lost the tier uploads too, as one that was paused behind its last look would. */
     @Nullable
-    Upload pack() {
-        return !ended && watermark > tier.safeMark() && checkTier() ? tier.pack(events, watermark) : null;
+    Upload beginUpload() {
+        return ended || stream.watermark == tier.safeMark() ? null : tier.beginUpload();
     }
 
-    void uploaded(Upload upload) {
-        if (checkTier()) {
-            upload.confirm().run();
-            shard.checkMarks(this, tier.safeMark(), watermark);
+    void answered(Upload upload) {
+        upload.answer().run();
+        checkMarks();
+    }
+
+    /** Uploads all folded events at once; false if that fails. */
+    boolean uploadAll() {
+        boolean reached = tier.finish();
+        checkMarks();
+        return reached;
+    }
+
+    void endUploads() {
+        ended = true;
+        tier.upload.stop();
+    }
+
+    private void checkMarks() {
+        if (tier.isNewest()) {
+            shard.checkMarks(this, tier.safeMark(), stream.watermark);
         }
     }
 
-    /** {@code FoldCycle.trim}. */
     void trim(TrimRule rule) {
         if (open && !ended) {
             SafeMark safe =
-                    mutant == Mutant.TRIMS_BY_W ? SafeMark.NOT_NEEDED : stream -> new Position(tier.safeMark(), 0);
-            shard.trim((int) rule.through(new Position(watermark, 0), safe).ms());
+                    mutant == Mutant.TRIMS_BY_W ? SafeMark.NOT_NEEDED : id -> NumberedStream.at(tier.safeMark());
+            shard.trim((int)
+                    rule.through(NumberedStream.at(stream.watermark), safe).ms());
         }
     }
 
@@ -316,11 +316,7 @@ final class SimulatedServer {
         write();
         shard.replicate();
         fold();
-        Upload upload = pack();
-        if (upload != null) {
-            upload.arrive().run();
-            uploaded(upload);
-        }
+        var unused = uploadAll();
         trim(rule);
         shard.checkKept();
     }

@@ -19,11 +19,7 @@ final class SimulatedShard {
     /** Servers that have claimed the prefix and may have connections. */
     final List<SimulatedServer> connected = new ArrayList<>();
 
-    /** The reservation in the tier's newest claim; null if that is no stop mark. */
-    @Nullable
-    Reservation stopMark;
-
-    Keys primary = new Keys(null, 0, new BitSet(), null);
+    Keys primary = new Keys("", 0, new BitSet(), null);
     private Keys replica = primary;
 
     private final int number;
@@ -34,22 +30,45 @@ final class SimulatedShard {
     /** The id of each event, by its number. */
     private final List<Position> ids = new ArrayList<>(List.of(Position.ZERO));
 
+    /** The reservations that were put into stop marks. The text of one is its index. */
+    private final List<Reservation> marked = new ArrayList<>();
+
     private long acknowledgedMsMax = -1;
     private int failOvers;
     private int safeMarkMax;
 
-    /** The owner's key, the live log and the reservation of ids. Never changed, so that primary and replica can share them. */
+    /**
+     * The owner's key, the live log and the reservation of ids. Never changed, so that primary and replica can share them.
+     *
+     * @param claim epoch of the server that wrote the owner's key, for the invariants
+     */
     record Keys(
-            @Nullable SimulatedServer owner,
-            long claim,
-            BitSet live,
-            @Nullable Reservation reservation) {}
+            String owner, long claim, BitSet live, @Nullable Reservation reservation) {
+        /** Leaves the owner's key out, because its token doesn't follow from the seed. */
+        @Override
+        public String toString() {
+            return "claim " + claim + ", events " + live + ", " + reservation;
+        }
+    }
 
     SimulatedShard(int number) {
         this.number = number;
     }
 
+    String textOf(Reservation reservation) {
+        marked.add(reservation);
+        return Integer.toString(marked.size() - 1);
+    }
+
+    Reservation reservationOf(String text) {
+        return marked.get(Integer.parseInt(text));
+    }
+
     // ---- Redis
+
+    void claim(String owner, long epoch) {
+        primary = new Keys(owner, epoch, primary.live, primary.reservation);
+    }
 
     /** A copy of the live log. */
     BitSet live() {
@@ -57,10 +76,10 @@ final class SimulatedShard {
     }
 
     /** Stores a new event on the primary, and gives its number. */
-    int append(long idMs) {
+    int append(Position id) {
         BitSet live = live();
         live.set(ids.size());
-        ids.add(new Position(idMs, 0));
+        ids.add(id);
         primary = new Keys(primary.owner, primary.claim, live, primary.reservation);
         return ids.size() - 1;
     }
@@ -146,20 +165,20 @@ final class SimulatedShard {
     /** Makes a claim to the tier. A late start must not take the tier from a later owner. */
     void checkTierClaim(SimulatedServer starter, Runnable claim) {
         List<SimulatedServer> later = connected.stream()
-                .filter(server -> server.open && server.epoch > starter.epoch && server.ownsTier())
+                .filter(server -> server.open && server.epoch > starter.epoch && server.tier.isNewest())
                 .toList();
         claim.run();
-        check(later.stream().allMatch(SimulatedServer::ownsTier), "a late start outbids a later owner", starter);
+        check(later.stream().allMatch(server -> server.tier.isNewest()), "a late start outbids a later owner", starter);
     }
 
-    /** After a flush, the tier has the events that were acknowledged before it. */
+    /** After a flush, the tier has the events that were acknowledged before it, unless a hand-over has ended the uploads meanwhile. */
     void checkFlushed(SimulatedServer server, int newest) {
-        check(tier.through() >= newest, "a flush leaves events behind", server);
+        check(server.ended || tier.through() >= newest, "a flush leaves events behind", server);
     }
 
     /** A late start must not fence a later owner. That one would be replaced, but the shard would be away meanwhile. */
-    void checkSuccessor(SimulatedServer starter, long epoch) {
-        check(epoch > primary.claim, "a late start fences a later owner", starter);
+    void checkSuccessor(SimulatedServer starter, long replaced) {
+        check(starter.epoch > replaced, "a late start fences a later owner", starter);
     }
 
     /** Two servers must never be able to append at the same time, whatever the nodes believe. */

@@ -7,6 +7,7 @@ import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.shard.state.Succession;
+import dev.tidemark.tier.StopMark;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,9 @@ final class SimulatedTakeOver implements Succession.Ports {
     /** True once Redis has answered between the look at the tier and its claim. */
     boolean hasAskedRedis;
 
-    private long epochInRedis;
-    private long tierEpochSeen;
+    boolean hasClaimedTier;
+    boolean hasRestored;
+
     private @Nullable Reservation inRedis;
     private @Nullable Reservation inherited;
     private @Nullable Reservation inMark;
@@ -57,10 +59,10 @@ final class SimulatedTakeOver implements Succession.Ports {
         RecoveredState recovered = recovery.recover(new Evidence(
                 new Evidence.Reserved(inherited, inherited == null ? 0 : inherited.highMs(), restored),
                 Evidence.Acknowledged.NONE,
-                shard.idOf(server.watermark),
+                shard.idOf(server.stream.watermark),
                 shard.redis(),
                 // An owner that has reserved ids has also registered the stream.
-                server.watermark > 0 || inherited != null,
+                server.stream.watermark > 0 || inherited != null,
                 claims,
                 machine.clock().wallMs()));
         shard.checkRecovered(server, claims, recovered);
@@ -69,15 +71,14 @@ final class SimulatedTakeOver implements Succession.Ports {
 
     @Override
     public Future<?> claimRedis() {
-        epochInRedis = shard.primary.claim();
-        return machine.reachesRedis().getAsBoolean() && server.take()
+        return machine.reachesRedis().getAsBoolean() && server.connect()
                 ? Future.succeededFuture()
                 : Future.failedFuture("refused");
     }
 
     @Override
     public long epochInRedis() {
-        return epochInRedis;
+        return server.prefix.othersClaim();
     }
 
     @Override
@@ -88,11 +89,7 @@ final class SimulatedTakeOver implements Succession.Ports {
 
     @Override
     public Future<Long> seeTierOwner() {
-        return machine.atTier(() -> {
-            tierEpochSeen = shard.tier.newest();
-            inMark = shard.stopMark;
-            return Future.succeededFuture(shard.tier.newestShardEpoch());
-        });
+        return machine.atTier(() -> Future.succeededFuture(server.tier.see()));
     }
 
     @Override
@@ -103,19 +100,27 @@ final class SimulatedTakeOver implements Succession.Ports {
         });
     }
 
-    /** This tier is always mounted, and is listed in the moment of the claim. */
+    /** This tier is always mounted. */
     @Override
     public Future<?> claimTier(boolean mustBeUsed) {
         return machine.atTier(() -> {
-            shard.checkTierClaim(server, () -> server.claimTier(tierEpochSeen));
+            shard.checkTierClaim(server, server.tier::succeed);
+            hasClaimedTier = true;
             return Future.succeededFuture();
         });
     }
 
-    /** This tier loses no segment, so each stop mark is true. */
     @Override
     public Future<Boolean> restore() {
-        return machine.atTier(() -> Future.succeededFuture(inMark != null));
+        return machine.atTier(() -> {
+            inMark = server.tier
+                    .restore()
+                    .map(StopMark::reservation)
+                    .map(shard::reservationOf)
+                    .orElse(null);
+            hasRestored = true;
+            return Future.succeededFuture(inMark != null);
+        });
     }
 
     @Override

@@ -42,7 +42,7 @@ final class SimulatedTraffic {
             server.reconnect();
         }
         if (server.appends && !tierAway && random.nextInt(100) == 0) {
-            server.checkTier();
+            server.tier.look();
         }
         if (!flows || !server.appends) {
             return;
@@ -62,7 +62,7 @@ final class SimulatedTraffic {
     }
 
     private void upload(SimulatedNode node, SimulatedServer server) {
-        Upload upload = tierAway || server.uploading ? null : server.pack();
+        Upload upload = tierAway || server.uploading ? null : server.beginUpload();
         if (upload == null) {
             return;
         }
@@ -77,7 +77,7 @@ final class SimulatedTraffic {
             node.loop.post(() -> {
                 server.uploading &= !answered;
                 if (answered && stored) {
-                    server.uploaded(upload);
+                    server.answered(upload);
                 }
             });
         });

@@ -62,7 +62,7 @@ class TakeOverOrdersTest {
 
     private Start restored(long epoch) {
         Start start = new Start(epoch);
-        start.runUntil(start.server::hasClaimedTier);
+        start.runUntil(() -> start.takeOver.hasRestored);
         return start;
     }
 
@@ -84,7 +84,7 @@ class TakeOverOrdersTest {
     void aLateUploadDuringAStartLeavesSAtW() {
         SimulatedServer old = serving(1);
         old.fold();
-        Upload late = old.pack();
+        Upload late = old.beginUpload();
         Start owner = restored(2);
         late.arrive().run();
         assertTrue(owner.succeeds());
@@ -95,10 +95,10 @@ class TakeOverOrdersTest {
     void aLateShortSegmentHidesNoLongerOneOfAnEarlierOwner() {
         SimulatedServer first = serving(1);
         first.fold();
-        Upload longer = first.pack();
+        Upload longer = first.beginUpload();
         SimulatedServer second = serving(2);
         second.foldThrough(1);
-        Upload shorter = second.pack();
+        Upload shorter = second.beginUpload();
         longer.arrive().run();
         serving(3).drain(trims);
         shorter.arrive().run();

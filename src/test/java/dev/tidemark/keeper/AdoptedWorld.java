@@ -17,6 +17,8 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -55,6 +57,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     private final Map<Generation, Long> createdMs = new LinkedHashMap<>();
     private Keeper keeper;
     private boolean restarted;
+    private Evidence.Reserved reserved = new Evidence.Reserved(null, 0, false);
 
     /** Folds all of a stream that goes on. */
     public Function<LiveStream, Future<Position>> archiving = stream -> Future.failedFuture("nobody folds");
@@ -87,16 +90,31 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
         archives.put(NAME, new MemoryArchive(generation, StreamSettings.Roll.DAILY, clock::wallMs));
     }
 
-    private Keeper boot() {
-        IdReservation reservation = new IdReservation(
-                (high, start) -> Future.succeededFuture(),
+    /** Runs the real recovery on the reservation of the last process. Machine and Redis never restart. */
+    private IdReservation recover() {
+        FakeAcknowledged acknowledged = new FakeAcknowledged();
+        RecoveredState found = RecoveredState.of(new Evidence(
+                reserved,
+                acknowledged.evidence(),
+                Position.ZERO,
+                new Evidence.Redis("run", false, false),
+                false,
+                Evidence.Claims.NONE,
+                clock.wallMs()));
+        IdReservation ids = found.ids(
+                (highMs, fromMs) -> {
+                    reserved = new Evidence.Reserved(found.running(highMs, fromMs, "run"), highMs, false);
+                    return Future.succeededFuture();
+                },
                 clock,
-                restarted ? clock.wallMs() : 0,
-                !restarted,
-                IdReservation.Stop.NONE,
-                0,
-                new FakeAcknowledged(),
+                acknowledged,
                 true);
+        ids.begin();
+        return ids;
+    }
+
+    private Keeper boot() {
+        IdReservation reservation = recover();
         ArchivedState archived = new ArchivedState() {
             @Override
             public Future<Archived> recover(LiveStream live, int stripe) {

@@ -93,7 +93,7 @@ class IdReservationTest {
     @Test
     void afterACleanStopIdsOfOtherStreamsThatAreAheadOfTheClockDontMatter() {
         long aheadMs = clock.wallMs() + 7_200_000;
-        IdReservation.Stop stop = new IdReservation.Stop(aheadMs, Map.of());
+        IdReservation.Stop stop = new IdReservation.Stop(aheadMs, Map.of(), true);
         IdReservation clean = new IdReservation(
                 (high, start) -> Future.succeededFuture(),
                 clock,

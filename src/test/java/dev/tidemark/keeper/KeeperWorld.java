@@ -27,6 +27,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.HandOver;
+import dev.tidemark.shard.LastFoldRules;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.shard.recovery.RecoveryMutant;
@@ -182,12 +183,9 @@ public final class KeeperWorld implements SealedChunks {
         return Future.all(opened).mapEmpty();
     }
 
-    /**
-     * The process stops in order, with nothing in flight, and a new one starts. As the server does it, a stop that leaves a loss behind
-     * which no event stands isn't a clean one.
-     */
+    /** The process stops with nothing in flight, and a new one starts. */
     public void stopAndRestart() {
-        if (!stream.hasLossAtEnd()) {
+        if (LastFoldRules.mayStopInOrder(stream)) {
             writeStop(reservation.stop(List.of(stream)));
         }
         liveLog.dropConnections();
@@ -207,6 +205,11 @@ public final class KeeperWorld implements SealedChunks {
         reserved = new Evidence.Reserved(reserved.last(), reserved.highestMs(), true);
         acknowledged.beginAnew();
         boot(false);
+    }
+
+    /** True if this process believes that the last one stopped in order. */
+    public boolean startedClean() {
+        return recovered.clean();
     }
 
     /** Builds a bug into the next starts. */

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /** A live log on a Redis of a test, with an event loop for an appender. */
 public final class RealLiveLog implements AutoCloseable {
-    static final PrefixOwner OWNER = new PrefixOwner("test0001", "/data/of/the/test");
+    static final PrefixOwner OWNER = new PrefixOwner("test0001", "/data/of/the/test", 0);
 
     private final Vertx vertx = Vertx.vertx();
     private final Context loop = ((VertxInternal) vertx).createEventLoopContext();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Which Redis is taken, and by whom. */
 final class RedisOwnershipIT {
-    private static final PrefixOwner OTHER = new PrefixOwner("other999", "/data/of/another");
+    private static final PrefixOwner OTHER = new PrefixOwner("other999", "/data/of/another", 0);
 
     private static String refusal(RedisSettings settings, PrefixOwner owner) {
         RealLiveLog real = new RealLiveLog(settings, owner);
@@ -69,19 +69,19 @@ final class RedisOwnershipIT {
     void aCopyOfARunningDataDirectoryIsRefusedAndWhoeverLosesThePrefixNeverGoesOn() {
         try (RedisProcess redis = RedisProcess.start()) {
             RedisSettings settings = RedisSettings.of(redis.address());
-            RealLiveLog first = new RealLiveLog(settings, new PrefixOwner("test0001", "/data/of/the/first"));
+            RealLiveLog first = new RealLiveLog(settings, new PrefixOwner("test0001", "/data/of/the/first", 0));
             RedisFacts facts = await(first.log().open(false));
             assertEquals(facts.runId(), await(first.log().facts()).runId());
             assertTrue(first.log().isAlone() && !first.log().isTaken());
-            String message = refusal(settings, new PrefixOwner("test0001", "/data/of/the/copy"));
+            String message = refusal(settings, new PrefixOwner("test0001", "/data/of/the/copy", 0));
             assertTrue(message.contains("/data/of/the/first") && message.contains("/data/of/the/copy"), message);
-            open(settings, new PrefixOwner("test0001", "/data/of/the/copy"), true);
+            open(settings, new PrefixOwner("test0001", "/data/of/the/copy", 0), true);
             Awaitility.await("the first is refused, though the copy has stopped")
                     .atMost(Duration.ofSeconds(20))
                     .until(() -> isRefused(first));
             assertTrue(first.log().isTaken());
             first.close();
-            open(settings, new PrefixOwner("test0001", "/data/moved"), false);
+            open(settings, new PrefixOwner("test0001", "/data/moved", 0), false);
             assertOwner("test0001 [0-9a-f]{16}/\\d+/- /data/moved", redis);
         }
     }
@@ -89,8 +89,8 @@ final class RedisOwnershipIT {
     /** The connection on which the prefix was claimed breaks before Redis answers; the predecessor was only paused. */
     @Test
     void aClaimWhoseAnswerWasLostStillEndsTheConnectionsOfThePredecessor() {
-        PrefixOwner predecessor = new PrefixOwner("test0001", "/data/of/the/test");
-        PrefixOwner successor = new PrefixOwner("test0001", "/data/of/the/test");
+        PrefixOwner predecessor = new PrefixOwner("test0001", "/data/of/the/test", 0);
+        PrefixOwner successor = new PrefixOwner("test0001", "/data/of/the/test", 0);
         try (RedisProcess redis = RedisProcess.start();
                 RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
             connect(real, redis, successor);

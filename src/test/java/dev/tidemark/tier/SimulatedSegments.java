@@ -1,69 +1,74 @@
 package dev.tidemark.tier;
 
+import static dev.tidemark.tier.sync.NumberedStream.ID;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.SegmentChain.Part;
+import dev.tidemark.tier.sync.NumberedStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The tier of one stream in a simulation. An event is a number, and a segment is a set of them. The real {@link SegmentChain} decides which
- * segments count. The rest is a model of {@link TierObjects}, which needs files. Nothing is deleted, because no run lasts ten minutes.
+ * The tier of a {@link NumberedStream}, in a store in memory. Each server has a real {@link TierOwner}, {@link TierObjects} and
+ * {@link TierUpload}. Only the content of objects is made up: a segment is a set of numbers.
  */
 public final class SimulatedSegments {
-    /** A newest segment with fewer events is written again with those that came since. */
-    private static final int SMALL_EVENTS = 8;
+    private static final Path UNUSED = Path.of("unused");
+    private static final StreamObjects NAMES = StreamObjects.of(ID);
+    private static final Tier.Pace PACE = new Tier.Pace(60_000, 60, false);
+    /** Large, so that a few events fill a segment. */
+    private static final int EVENT_BYTES = 256 << 10;
 
-    private final Map<Part, BitSet> objects = new LinkedHashMap<>();
+    private final WatchedStore store = new WatchedStore();
+    private final Map<Part, BitSet> contents = new LinkedHashMap<>();
     private final BitSet readable = new BitSet();
-    private SegmentChain listed = SegmentChain.EMPTY;
-    private Claim newest = new Claim(0, 0, "");
-
-    /** The name of an owner's object. */
-    private record Claim(long epoch, long shardEpoch, String server) {
-        static final Comparator<Claim> BY_NAME = Comparator.comparingLong(Claim::epoch)
-                .thenComparingLong(Claim::shardEpoch)
-                .thenComparing(Claim::server);
-    }
+    private int through;
+    private int servers;
 
     /** The events that a new owner would find. */
     public BitSet events() {
         return (BitSet) readable.clone();
     }
 
-    /** The end of the archive that {@link Restore} would write. */
+    /** The end of the archive that a new owner would restore. */
     public int through() {
-        return (int) listed.through().ms();
-    }
-
-    /** The epoch of {@link TierOwner#newest}. */
-    public long newest() {
-        return newest.epoch;
-    }
-
-    /** {@link TierOwner#newestShardEpoch}. */
-    public long newestShardEpoch() {
-        return newest.shardEpoch;
-    }
-
-    /** {@link TierOwner#succeed}, and {@link TierOwner#listForRestore}. */
-    public Owner succeed(long seen, long shardEpoch, String server) {
-        Claim claim = new Claim(seen + 1, shardEpoch, server);
-        newest = Claim.BY_NAME.compare(claim, newest) > 0 ? claim : newest;
-        return new Owner(claim, listed.through());
+        return through;
     }
 
     private void put(Part part, BitSet events) {
-        objects.put(part, events);
-        listed = SegmentChain.of(objects.keySet(), true);
+        store.memory.objects.put(part.object().name(), new byte[0]);
+        contents.put(part, events);
+        readSegments();
+    }
+
+    private void readSegments() {
         readable.clear();
-        int at = 0;
-        for (Part next : listed.parts()) {
-            BitSet fresh = (BitSet) objects.get(next).clone();
-            fresh.clear(0, at + 1);
+        through = 0;
+        for (Part next : SegmentChain.of(contents.keySet(), true).parts()) {
+            BitSet fresh = (BitSet) contents.get(next).clone();
+            fresh.clear(0, through + 1);
             readable.or(fresh);
-            at = (int) next.range().through().ms();
+            through = (int) next.range().through().ms();
+        }
+    }
+
+    private void forgetDeleted() {
+        if (store.takeRequests().containsKey("DELETE")
+                && contents.keySet()
+                        .removeIf(part ->
+                                !store.memory.objects.containsKey(part.object().name()))) {
+            readSegments();
         }
     }
 
@@ -71,44 +76,174 @@ public final class SimulatedSegments {
      * A segment on its way.
      *
      * @param arrive stores the segment; the sender may be dead by then
-     * @param confirm tells the sender that the segment is stored
+     * @param answer tells the sender that the segment is stored
      */
-    public record Upload(Runnable arrive, Runnable confirm) {}
+    public record Upload(Runnable arrive, Runnable answer) {}
 
-    /** The tier as one server knows it: one listing, and its own uploads since. */
+    private interface Call<T> {
+        T run() throws IOException;
+    }
+
+    /** For calls that fail only if the store does. */
+    private static <T> T unchecked(Call<T> call) {
+        try {
+            return call.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The tier's side of one server. */
     public final class Owner {
-        private final Claim claim;
-        private final Position localBegin;
-        private SegmentChain chain;
+        public final TierOwner claim;
+        public final TierUpload upload;
 
-        private Owner(Claim claim, Position localBegin) {
-            this.claim = claim;
-            this.localBegin = localBegin;
-            chain = listed.unbroken(localBegin);
+        private final String id = "data-" + ++servers + ".";
+        private final NumberedStream stream;
+        private final BitSet events;
+        private final TierIndex index = new TierIndex();
+        private final TierFigures figures;
+        private final TierObjects objects;
+        private String seen = "";
+        /** Takes the next segment to the store; null if segments are stored at once. */
+        private @Nullable Runnable delayed;
+
+        private boolean delays;
+
+        /** @param events a live view of the events that the server has */
+        public Owner(long epoch, NumberedStream stream, BitSet events, Clock clock) {
+            this.stream = stream;
+            this.events = events;
+            claim = new TierOwner(store, id, epoch, UNUSED);
+            figures = new TierFigures(clock, PACE.maxLagMs());
+            objects = new WithoutFiles(clock);
+            upload = new TierUpload(objects, () -> List.of(stream.source), moved -> {}, clock, PACE, figures);
         }
 
-        /** False if {@link TierObjects#throwUnlessOwner} would end this server's uploads. */
+        /** True if the store's newest claim is this server's, whatever the server knows. */
         public boolean isNewest() {
-            return claim.equals(newest);
+            String newest = store.memory.objects.lowerKey("owner0");
+            return newest != null && newest.endsWith(id);
         }
 
-        /** S, as in {@link TierObjects#moveSafeMark}. */
+        /** Gives the shard's epoch in the newest claim. */
+        @CanIgnoreReturnValue
+        public long see() {
+            seen = unchecked(claim::newest);
+            return claim.newestShardEpoch();
+        }
+
+        public void succeed() {
+            var unused = unchecked(() -> {
+                claim.succeed(seen);
+                return seen;
+            });
+        }
+
+        /** Restores the stream, and gives the stop mark that counts. */
+        public Optional<StopMark> restore() {
+            var unused = unchecked(claim::listForRestore);
+            stream.restore(through);
+            return Optional.ofNullable(unchecked(() -> claim.newestMark(stream::isOf)));
+        }
+
         public int safeMark() {
-            return (int) Position.max(localBegin, chain.through()).ms();
+            return (int) index.safeMark(ID).ms();
         }
 
-        /** Packs the next segment up to W, as {@link TierObjects#storeSegment} does. */
-        public Upload pack(BitSet archive, int watermark) {
-            boolean again = !chain.isEmpty()
-                    && chain.last().object().bytes() < SMALL_EVENTS
-                    && !chain.last().range().after().isBefore(localBegin);
-            Position after = again ? chain.last().range().after() : chain.through();
-            BitSet events = archive.get(0, watermark + 1);
-            events.clear(0, (int) after.ms() + 1);
-            Part part = new Part(
-                    new ObjectStore.Stored("segment", events.cardinality()),
-                    new StreamObjects.Range(after, new Position(watermark, 0), claim.epoch));
-            return new Upload(() -> put(part, events), () -> chain = chain.with(part));
+        public boolean hasUrgent() {
+            return stream.hasUrgent(index::safeMark);
+        }
+
+        /** True if the beat has reached the tier. */
+        public boolean beat() {
+            upload.beat(false);
+            forgetDeleted();
+            return figures.isReached();
+        }
+
+        /** True if the uploads have reached the tier. */
+        public boolean finish() {
+            upload.finish();
+            forgetDeleted();
+            return figures.isReached();
+        }
+
+        public void look() {
+            unlessFenced(() -> {
+                objects.look.now();
+                return this;
+            });
+        }
+
+        public void leaveMark(String reservation) {
+            stream.markAfterRescue(upload::has, reservation)
+                    .ifPresent(mark -> unlessFenced(() -> {
+                        upload.leave(mark);
+                        return mark;
+                    }));
+        }
+
+        /** Begins an upload during which anything may happen; null if nothing is new. */
+        public @Nullable Upload beginUpload() {
+            delays = true;
+            TierObjects.Unconfirmed segment =
+                    unchecked(() -> objects.storeSegment(ID, stream.settings(), stream.archive, false));
+            delays = false;
+            return segment == null
+                    ? null
+                    : new Upload(
+                            delayed,
+                            () -> unlessFenced(() -> {
+                                objects.confirm(List.of(segment));
+                                return objects.moveSafeMark(ID, stream.archive);
+                            }));
+        }
+
+        private void unlessFenced(Call<?> call) {
+            try {
+                var unused = call.run();
+            } catch (IOException refused) {
+                if (isNewest()) {
+                    throw new AssertionError("the tier's owner is refused", refused);
+                }
+            }
+        }
+
+        private final class WithoutFiles extends TierObjects {
+            WithoutFiles(Clock clock) {
+                super(store, index, claim, UNUSED, clock, figures);
+            }
+
+            @Override
+            @Nullable
+            Unconfirmed storeFrom(StreamObjects names, ArchiveReader archive, SegmentChain segments, Position after) {
+                if (!archive.watermark().isAfter(segments.through())) {
+                    return null;
+                }
+                BitSet content = events.get(0, stream.watermark + 1);
+                content.clear(0, (int) after.ms() + 1);
+                StreamObjects.Range range = new StreamObjects.Range(after, archive.watermark(), writer.epoch());
+                Part part = new Part(
+                        new ObjectStore.Stored(NAMES.segment(range), (long) content.cardinality() * EVENT_BYTES),
+                        range);
+                delayed = () -> put(part, content);
+                if (!delays) {
+                    delayed.run();
+                }
+                return new Unconfirmed(names, new Foot(part, 0, 0, false));
+            }
+
+            @Override
+            String recordOf(ArchiveReader archive) {
+                return "{}";
+            }
+
+            /** Nobody reads older events. */
+            @Override
+            boolean lacksStart(StreamId ofStream, ArchiveReader archive, boolean filesLeave) {
+                return false;
+            }
         }
     }
 }

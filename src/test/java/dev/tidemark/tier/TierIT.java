@@ -91,7 +91,7 @@ class TierIT {
 
     private void serve(StreamArchive archive) {
         sources.clear();
-        sources.add(new TierUpload.Source(archive.id(), settings, () -> archive));
+        sources.add(new TierUpload.Source(archive.id(), settings, () -> archive, 0));
     }
 
     /** Folds some MB, and a loss before them. */
@@ -406,7 +406,7 @@ class TierIT {
                     Stream.generate(this::request)
                             .limit(upload == 0 ? 10_000 : 1)
                             .toList());
-            tier.upload.now(sources.get(0));
+            tier.upload.now(sources.subList(0, 1));
         }
         clock.advanceMs(10 * LAG_MS);
         beat(tier);
@@ -483,7 +483,7 @@ class TierIT {
                     }
                     return method.invoke(archive, arguments);
                 });
-        sources.add(new TierUpload.Source(archive.id(), settings, () -> watched));
+        sources.add(new TierUpload.Source(archive.id(), settings, () -> watched, 0));
         for (int i = 1; i <= 140; i++) {
             ArchiveContract.fold(archive, List.of(Sample.event(Sample.at(i, 0), i, new byte[512 << 10])));
         }
@@ -699,7 +699,7 @@ class TierIT {
                 data,
                 1,
                 new Tier.Pace(LAG_MS, 60, true),
-                () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken)),
+                () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken, 0)),
                 moved::add,
                 clock);
         slow.duringPut = () -> next.upload.beat(false);

@@ -39,7 +39,7 @@ final class TierScene implements AutoCloseable {
                 1,
                 new Tier.Pace(LAG_MS, uploadsPerMinute, false),
                 () -> archives.stream()
-                        .map(archive -> new TierUpload.Source(archive.id(), StreamSettings.DEFAULT, () -> archive))
+                        .map(archive -> new TierUpload.Source(archive.id(), StreamSettings.DEFAULT, () -> archive, 0))
                         .toList(),
                 moved -> {},
                 clock);

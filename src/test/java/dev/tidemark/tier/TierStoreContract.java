@@ -66,7 +66,7 @@ abstract class TierStoreContract extends ObjectStoreContract {
                     restored.stream().map(Restore.Restored::events).toList());
             TierOwner next = new TierOwner(store, "next", 0, dir);
             assertFalse(next.newest().isEmpty());
-            StopMark mark = next.newestMark();
+            StopMark mark = next.newestMark(any -> true);
             assertNotNull(mark);
             assertTrue(restore.hasAllOf(mark));
             assertFalse(restore.hasAllOf(StopMark.of(Map.of(), "ids")));

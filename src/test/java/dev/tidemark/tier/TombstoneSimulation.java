@@ -24,7 +24,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The owners of a shard create and delete streams. No owner may get a stream whose deletion has reached the tier, or miss one that Redis or the
- * tier knows. The tier's side and {@link ShardRecords} are real; Redis is a map.
+ * tier knows. The real {@link TierUpload} removes streams, and the real {@link Restore} and {@link ShardRecords} decide which ones an owner
+ * gets. Redis is a map.
  *
  * <p>Faults: take-overs at any time, removals that fail at any of their steps, and a Redis that comes back from any earlier time.
  */
@@ -54,6 +55,7 @@ final class TombstoneSimulation implements Simulation {
     private final Set<StreamId> gone = new HashSet<>();
 
     private TierObjects objects;
+    private TierUpload upload;
     private int epoch;
     private int created;
 
@@ -103,7 +105,7 @@ final class TombstoneSimulation implements Simulation {
         remove(id);
     }
 
-    /** {@code TierSync.purge}. */
+    /** Tries a removal, of which any step may fail. */
     private void remove(StreamId id) {
         String failing = random.nextBoolean() ? "none" : STEPS_OF_A_REMOVAL.get(random.nextInt(4));
         store.fails = (kind, name) -> {
@@ -114,11 +116,7 @@ final class TombstoneSimulation implements Simulation {
             return fails;
         };
         try {
-            objects.bury(id);
-            var unused = objects.deletions.turn();
-            if (!objects.records.isBeingRemoved(id)) {
-                redis.remove(id);
-            }
+            upload.remove(List.of(id)).forEach(redis::remove);
         } catch (IOException e) {
             trace.add(e.getMessage());
         }
@@ -128,7 +126,6 @@ final class TombstoneSimulation implements Simulation {
         }
     }
 
-    /** {@code TakeOver.Claiming.restore}. */
     private void takeOver() throws IOException {
         TierOwner owner = new TierOwner(store, "node", ++epoch, UNUSED);
         owner.succeed(owner.newest());
@@ -151,7 +148,9 @@ final class TombstoneSimulation implements Simulation {
         if (!served.containsAll(known)) {
             throw new AssertionError("a stream is missing: " + served);
         }
-        objects = new TierObjects(store, new TierIndex(), owner, UNUSED, clock, new TierFigures(clock, 1));
+        TierFigures figures = new TierFigures(clock, 1);
+        objects = new TierObjects(store, new TierIndex(), owner, UNUSED, clock, figures);
+        upload = new TierUpload(objects, List::of, moved -> {}, clock, new Tier.Pace(1, 1, false), figures);
         objects.load();
         rest.stream().filter(StreamRecord::deleted).forEach(record -> remove(record.id()));
     }

@@ -83,15 +83,7 @@ public final class EventNumbering {
 
     /** True if the append's ids stay below the reservation, or if none are left; otherwise the reservation is being raised. */
     public boolean isReserved(PendingAppend append) {
-        return isReserved(mint.endMs(context.nowMs(), append.events.size()));
-    }
-
-    private boolean isReserved(long endMs) {
-        if (endMs > reservation.highMs() && endMs <= EventId.LAST_MS) {
-            reservation.raise(endMs);
-            return endMs <= reservation.highMs();
-        }
-        return true;
+        return reservation.covers(mint.endMs(context.nowMs(), append.events.size()));
     }
 
     /** Gives ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't reserved yet. */
@@ -99,7 +91,7 @@ public final class EventNumbering {
         // Reading the clock again could give ids that aren't reserved.
         long nowMs = context.nowMs();
         long endMs = mint.endMs(nowMs, append.events.size());
-        if (!isReserved(endMs)) {
+        if (!reservation.covers(endMs)) {
             return false;
         }
         Problem refusal = refusal(append, endMs);

@@ -2,13 +2,13 @@ package dev.tidemark.livelog.redis;
 
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
+import dev.tidemark.livelog.LiveLogKeys;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +44,10 @@ public final class PrefixOwner {
     /** An id that no connection has. */
     private static final String NO_CLIENT = Long.toString(Long.MAX_VALUE);
 
+    private static final String NO_FENCE =
+            "redis.url: a cluster needs the commands CLIENT SETNAME, CLIENT LIST and CLIENT KILL, or two nodes could write the"
+                    + " same stream; allow them (ACL SETUSER name +client|setname +client|list +client|kill), and use no proxy";
+
     /** Number of looks after which a beat that doesn't move is that of a dead process. */
     private static final int WATCHES = 6;
 
@@ -53,7 +58,7 @@ public final class PrefixOwner {
     /** The number of our claims; 0 if any will do. */
     private final long epoch;
 
-    private final String token;
+    private final String token = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     /** Our last claim; 0 before the first. */
     private final AtomicLong claim = new AtomicLong();
     /** Our last claim after which the connections of others were ended. */
@@ -74,19 +79,13 @@ public final class PrefixOwner {
     private volatile boolean elsewhere;
 
     /**
+     * An owner with an epoch was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A
+     * chosen owner never takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
+     *
      * @param id random id of our data directory, without blanks; a copy has the same
      * @param where path of our data directory, with marks that tell it from a copy; nobody else runs there
-     * @throws IllegalArgumentException if the id is empty or has blanks
-     */
-    public PrefixOwner(String id, String where) {
-        this(id, where, 0);
-    }
-
-    /**
-     * An owner that was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A chosen
-     * owner never takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
-     *
      * @param epoch rises with each owner; 0 if nobody chooses
+     * @throws IllegalArgumentException if the id is empty or has blanks
      */
     public PrefixOwner(String id, String where, long epoch) {
         if (id.isEmpty() || id.chars().anyMatch(Character::isWhitespace)) {
@@ -95,15 +94,28 @@ public final class PrefixOwner {
         this.id = id;
         this.where = where;
         this.epoch = epoch;
-        byte[] random = new byte[8];
-        new SecureRandom().nextBytes(random);
-        token = HexFormat.of().formatHex(random);
+    }
+
+    /** The commands of one connection that decide who has the prefix. A missing key is an empty text. */
+    interface Commands {
+        LiveLogKeys keys();
+
+        Future<String> get();
+
+        /** Writes the key unless it has changed, and gives its value. */
+        Future<String> replace(String found, String value);
+
+        Future<?> forgetStreams();
+
+        /** Ends the connections of the previous owner, and those of any process on a copy of our directory. True if none is left. */
+        Future<Boolean> endOthers();
+
+        Future<?> pause(long ms);
     }
 
     /** The value of the key. An old value has no token, and a missing one has nothing. */
     private record Owner(String text, String id, String token, long claim, String beat, String where) {
-        static Owner of(@Nullable Response value) {
-            String text = value == null ? "" : value.toString();
+        static Owner of(String text) {
             Matcher parts = VALUE.matcher(text);
             boolean found = parts.matches();
             IntFunction<String> part = i -> found ? Objects.requireNonNullElse(parts.group(i), "") : "";
@@ -158,11 +170,12 @@ public final class PrefixOwner {
     public Future<Void> check(RedisLink link) {
         links.removeIf(old -> !old.isOpen());
         links.add(link);
-        return name(link).compose(named -> get(link)).compose(found -> {
+        Connection redis = new Connection(link);
+        return redis.name().compose(named -> redis.get()).compose(found -> {
             links.stream()
                     .filter(old -> !old.address().equals(link.address()))
                     .forEach(old -> end(old, "the primary is at " + link.address() + " now"));
-            return judge(found, link, 0);
+            return judge(found, redis, 0);
         });
     }
 
@@ -172,36 +185,31 @@ public final class PrefixOwner {
 
     /** Makes the prefix ours, whoever has it. Fails with {@link Kind#REFUSED} if somebody has it under our epoch or a later one. */
     Future<Void> take(RedisLink link) {
-        return name(link).compose(named -> checkFence(link)).compose(fit -> claimUntilOurs(link));
+        Connection redis = new Connection(link);
+        return redis.name().compose(named -> redis.checkFence()).compose(fit -> claimUntilOurs(redis));
     }
 
-    private Future<Void> claimUntilOurs(RedisLink link) {
-        return get(link).compose(found -> {
+    Future<Void> claimUntilOurs(Commands redis) {
+        return redis.get().map(Owner::of).compose(found -> {
             if (found.token.equals(token)) {
-                return settle(found, link);
+                return settle(found, redis);
             }
             if (epoch > 0 && found.claim >= epoch) {
-                return refused(link, "has a later owner: " + found.text);
+                return refused(redis, "has a later owner: " + found.text);
             }
-            return forgetStreams(found, link)
-                    .compose(forgotten -> claim(found, link))
-                    .compose(now -> claimUntilOurs(link));
+            // The streams of another data directory would seem to be missing on our disk.
+            Future<?> ready = found.exists() && !found.id.equals(id) ? redis.forgetStreams() : Future.succeededFuture();
+            return ready.compose(forgotten -> claim(found, redis)).compose(now -> claimUntilOurs(redis));
         });
     }
 
-    /** Deletes the registry if it came from another data directory, whose streams would seem to be missing on our disk. */
-    private Future<?> forgetStreams(Owner found, RedisLink link) {
-        return found.exists() && !found.id.equals(id)
-                ? link.send(Request.cmd(Command.DEL).arg(link.keys().streams()))
-                : link.context().succeededFuture();
-    }
-
-    private static Future<Owner> get(RedisLink link) {
-        return link.send(Request.cmd(Command.GET).arg(link.keys().owner())).map(Owner::of);
-    }
-
-    /** @param watched number of looks at another process's beat that hasn't moved */
-    private Future<Void> judge(Owner found, RedisLink link, int watched) {
+    /**
+     * Decides whether a connection that has found this value may be used.
+     *
+     * @param watched number of looks at another process's beat that hasn't moved
+     */
+    Future<Void> judge(String value, Commands redis, int watched) {
+        Owner found = Owner.of(value);
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
         if (isChosen() && (isFenced() || (!ours && found.exists()))) {
@@ -209,17 +217,16 @@ public final class PrefixOwner {
                 giveUpTo(found);
             }
             // That is normal in a cluster, and the next owner can do what was asked.
-            return link.context()
-                    .failedFuture(new LiveLogException(
-                            Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken));
+            return Future.failedFuture(
+                    new LiveLogException(Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken));
         }
         if (ours) {
-            return settle(found, link);
+            return settle(found, redis);
         }
         if (found.exists() && !found.id.equals(id)) {
             return refused(
-                    link,
-                    "belongs to another data directory: " + link.keys().owner()
+                    redis,
+                    "belongs to another data directory: " + redis.keys().owner()
                             + " is '" + found.text + "', ours is '" + id + " " + where
                             + "'; use another redis.prefix, or --take-prefix if the other one is gone for good");
         }
@@ -228,24 +235,22 @@ public final class PrefixOwner {
         if (taken != null || (claim.get() > 0 && found.claim >= claim.get() && !here)) {
             taken = found.where;
             return refused(
-                    link,
+                    redis,
                     "was taken from this server by the one on " + found.where
                             + "; only one of them can go on: stop one, and start the other again");
         }
         if (!found.exists() || found.beat.equals(STOPPED) || here || watched == WATCHES) {
-            return claim(found, link).compose(now -> judge(now, link, 0));
+            return claim(found, redis).compose(now -> judge(now, redis, 0));
         }
         if (watched == 0) {
             LOG.info("the Redis prefix was last used from {}: looking whether that server still runs", found.where);
         }
-        return link.context()
-                .owner()
-                .timer(WATCH_MS)
-                .compose(passed -> get(link))
+        return redis.pause(WATCH_MS)
+                .compose(passed -> redis.get().map(Owner::of))
                 .compose(now -> now.text.equals(found.text) || now.token.equals(token) || !now.exists()
-                        ? judge(now, link, watched + 1)
+                        ? judge(now.text, redis, watched + 1)
                         : refused(
-                                link,
+                                redis,
                                 "is in use by a server on a copy of this data directory: that one is " + now.where
                                         + ", ours is " + where
                                         + "; give one of them another redis.prefix"));
@@ -256,110 +261,35 @@ public final class PrefixOwner {
         taken = other.where;
     }
 
-    private static Future<Void> refused(RedisLink link, String why) {
-        return link.context()
-                .failedFuture(new LiveLogException(
-                        Kind.REFUSED, "the Redis prefix '" + link.keys().prefix() + "' " + why));
+    private static Future<Void> refused(Commands redis, String why) {
+        return Future.failedFuture(new LiveLogException(
+                Kind.REFUSED, "the Redis prefix '" + redis.keys().prefix() + "' " + why));
     }
 
-    /** Claims the prefix if nobody was faster; gives the present owner. */
-    private Future<Owner> claim(Owner found, RedisLink link) {
+    /** Claims the prefix if nobody was faster; gives the key's value. */
+    private Future<String> claim(Owner found, Commands redis) {
         long next = isChosen() ? epoch : Math.max(found.claim, claim.get()) + 1;
         settled.accumulateAndGet(next - 1, Math::min);
         if (!found.token.equals(token)) {
             before = found.token;
             othersClaim = found.claim;
         }
-        return link.send(Scripts.eval(Scripts.CLAIM, link.keys().owner())
-                        .arg(found.text)
-                        .arg(value(next, Long.toString(beat.incrementAndGet()))))
-                .map(Owner::of);
+        return redis.replace(found.text, value(next, Long.toString(beat.incrementAndGet())));
     }
 
     /**
      * Ends the connections of others before one of ours is used. The connection that claimed the prefix may have broken before that, or may
      * still be at work. So each connection does the same until one has succeeded.
      */
-    private Future<Void> settle(Owner ours, RedisLink link) {
+    private Future<Void> settle(Owner ours, Commands redis) {
         claim.accumulateAndGet(ours.claim, Math::max);
         return settled.get() >= ours.claim
-                ? link.context().succeededFuture()
-                : endOthers(link).onSuccess(ended -> settled.accumulateAndGet(ours.claim, Math::max));
-    }
-
-    // ---- connections of others
-
-    // Redis may forbid CLIENT. The beat still protects a single server then: a paused process that goes on sees within
-    // a second that the prefix isn't its own any more. That is too late for a chosen owner, whose predecessor may be
-    // at work.
-
-    /** Start of the names of all connections from our data directory and its copies. */
-    private String names(RedisLink link) {
-        return "tidemark:" + Integer.toHexString(link.keys().prefix().hashCode()) + ":" + id + ":";
-    }
-
-    private Future<Void> name(RedisLink link) {
-        Request name = Request.cmd(Command.CLIENT).arg("SETNAME").arg(names(link) + token);
-        return link.ask(name).mapEmpty();
-    }
-
-    /** Refuses a chosen owner before its claim, unless Redis shows named connections and lets us end them. */
-    private Future<Void> checkFence(RedisLink link) {
-        if (!isChosen()) {
-            return link.context().succeededFuture();
-        }
-        Future<@Nullable Response> list = list(link);
-        return kill(NO_CLIENT, link)
-                .compose(killed -> list.compose(
-                        clients -> killed != null && String.valueOf(clients).contains(token)
-                                ? link.context().succeededFuture()
-                                : noFence(link)));
-    }
-
-    private static Future<Void> noFence(RedisLink link) {
-        return link.context()
-                .failedFuture(
-                        new LiveLogException(
-                                Kind.REFUSED,
-                                "redis.url: a cluster needs the commands CLIENT SETNAME, CLIENT LIST and CLIENT KILL, or two nodes could write the"
-                                        + " same stream; allow them (ACL SETUSER name +client|setname +client|list +client|kill), and use no proxy"));
-    }
-
-    private static Future<@Nullable Response> list(RedisLink link) {
-        return link.ask(Request.cmd(Command.CLIENT).arg("LIST"));
-    }
-
-    private static Future<@Nullable Response> kill(String client, RedisLink link) {
-        return link.ask(Request.cmd(Command.CLIENT).arg("KILL").arg("ID").arg(client));
-    }
-
-    /** Ends the connections of the previous owner, and those of any process on a copy of our directory. */
-    private Future<Void> endOthers(RedisLink link) {
-        return others(link)
-                .compose(others -> Future.join((others == null ? List.<String>of() : others)
-                        .stream().map(client -> kill(client, link)).toList()))
-                .compose(ended -> others(link))
-                .map(left -> {
-                    alone = left != null && left.isEmpty();
+                ? Future.succeededFuture()
+                : redis.endOthers().map(all -> {
+                    alone = all;
+                    settled.accumulateAndGet(ours.claim, Math::max);
                     return null;
                 });
-    }
-
-    /** Ids of the connections of others; null if Redis doesn't tell. */
-    private Future<@Nullable List<String>> others(RedisLink link) {
-        return list(link)
-                .map(list -> list == null
-                        ? null
-                        : CLIENT.matcher(list.toString())
-                                .results()
-                                .filter(client -> isOfOthers(client.group(2), link))
-                                .map(client -> client.group(1))
-                                .toList());
-    }
-
-    private boolean isOfOthers(String name, RedisLink link) {
-        boolean others = name.startsWith(names(link)) || (!before.isEmpty() && name.endsWith(":" + before));
-        return others && !name.endsWith(":" + token);
     }
 
     // ---- while it is ours
@@ -368,10 +298,10 @@ public final class PrefixOwner {
     Future<Void> beat(RedisLink link) {
         return say(link, Long.toString(beat.incrementAndGet())).compose(now -> {
             if (now.token.equals(token)) {
-                return link.context().succeededFuture();
+                return Future.succeededFuture();
             }
             if (!now.exists()) {
-                return judge(now, link, 0);
+                return judge(now.text, new Connection(link), 0);
             }
             elsewhere = true;
             if (isChosen()) {
@@ -383,7 +313,7 @@ public final class PrefixOwner {
                             link.keys().prefix(),
                             now.where);
             links.forEach(open -> end(open, "the prefix was taken"));
-            return link.context().succeededFuture();
+            return Future.succeededFuture();
         });
     }
 
@@ -393,9 +323,97 @@ public final class PrefixOwner {
     }
 
     private Future<Owner> say(RedisLink link, String now) {
-        return link.send(Scripts.eval(Scripts.BEAT, link.keys().owner())
-                        .arg(id + " " + token + "/")
-                        .arg(value(claim.get(), now)))
-                .map(Owner::of);
+        Request request = Scripts.eval(Scripts.BEAT, link.keys().owner()).arg(id + " " + token + "/");
+        return text(link, request.arg(value(claim.get(), now))).map(Owner::of);
+    }
+
+    private static Future<String> text(RedisLink link, Request request) {
+        return link.send(request).map(value -> Objects.toString(value, ""));
+    }
+
+    /**
+     * Redis may forbid CLIENT. The beat still protects a single server then: a paused process that goes on sees within a second that the
+     * prefix isn't its own any more. That is too late for a chosen owner, whose predecessor may be at work.
+     */
+    private final class Connection implements Commands {
+        private final RedisLink link;
+        /** Start of the names of all connections from our data directory and its copies. */
+        private final String names;
+
+        Connection(RedisLink link) {
+            this.link = link;
+            names = "tidemark:" + Integer.toHexString(link.keys().prefix().hashCode()) + ":" + id + ":";
+        }
+
+        @Override
+        public LiveLogKeys keys() {
+            return link.keys();
+        }
+
+        @Override
+        public Future<String> get() {
+            return text(link, Request.cmd(Command.GET).arg(keys().owner()));
+        }
+
+        @Override
+        public Future<String> replace(String found, String value) {
+            Request request = Scripts.eval(Scripts.CLAIM, keys().owner());
+            return text(link, request.arg(found).arg(value));
+        }
+
+        @Override
+        public Future<?> forgetStreams() {
+            return link.send(Request.cmd(Command.DEL).arg(keys().streams()));
+        }
+
+        @Override
+        public Future<?> pause(long ms) {
+            return link.context().owner().timer(ms);
+        }
+
+        @Override
+        public Future<Boolean> endOthers() {
+            return client("LIST")
+                    .compose(list -> Future.join(others(list)
+                            .map(other -> client("KILL", "ID", other))
+                            .toList()))
+                    .compose(ended -> client("LIST"))
+                    .map(list -> list != null && others(list).findAny().isEmpty());
+        }
+
+        Future<?> name() {
+            return client("SETNAME", names + token);
+        }
+
+        /** Refuses a chosen owner before its claim, unless Redis shows named connections and lets us end them. */
+        Future<Void> checkFence() {
+            if (!isChosen()) {
+                return Future.succeededFuture();
+            }
+            Future<@Nullable Response> list = client("LIST");
+            return client("KILL", "ID", NO_CLIENT)
+                    .compose(killed -> list.compose(
+                            clients -> killed != null && String.valueOf(clients).contains(token)
+                                    ? Future.succeededFuture()
+                                    : Future.failedFuture(new LiveLogException(Kind.REFUSED, NO_FENCE))));
+        }
+
+        /** Gives null if Redis forbids the command. */
+        private Future<@Nullable Response> client(Object... arguments) {
+            return link.ask(Request.cmd(Command.CLIENT, arguments));
+        }
+
+        /** Ids of the connections of others. */
+        private Stream<String> others(@Nullable Response list) {
+            return CLIENT.matcher(Objects.toString(list, ""))
+                    .results()
+                    .filter(client -> isOfOthers(client.group(2)))
+                    .map(client -> client.group(1));
+        }
+
+        private boolean isOfOthers(String name) {
+            boolean others = name.startsWith(names) || (!before.isEmpty() && name.endsWith(":" + before));
+            return others && !name.endsWith(":" + token);
+        }
     }
 }

@@ -61,7 +61,7 @@ public record LiveLogParts(
 
     /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
     static Future<LiveLogParts> open(Vertx vertx, Options options, DataDirectory data, Clock clock) {
-        PrefixOwner owner = new PrefixOwner(data.id(), data.place());
+        PrefixOwner owner = new PrefixOwner(data.id(), data.place(), 0);
         if (options.address() != null) {
             return open(vertx, options, external(vertx, options, owner, clock));
         }

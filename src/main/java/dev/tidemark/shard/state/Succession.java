@@ -1,6 +1,7 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 
 /**
@@ -56,6 +57,11 @@ public final class Succession {
                             .map(written ->
                                     new Evidence.Claims(ports.epochInRedis(), epochInTier.result(), doubted, whole)));
         });
+    }
+
+    /** True if an owner has lost one of its two claims for good. A failover may give it Redis back, but never the tier. */
+    public static boolean isFenced(boolean inRedis, TierOwner tier) {
+        return inRedis || tier.isFenced();
     }
 
     /**

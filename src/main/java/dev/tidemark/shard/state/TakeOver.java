@@ -218,9 +218,8 @@ public final class TakeOver {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
                 addRest(data.archive(), records);
-                StopMark newest = owner.result().newestMark();
-                mark = newest;
-                return newest != null && Objects.requireNonNull(restore).hasAllOf(newest);
+                mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
+                return mark != null;
             });
         }
 

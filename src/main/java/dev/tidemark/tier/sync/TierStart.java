@@ -72,7 +72,7 @@ public final class TierStart {
         return url;
     }
 
-    /** Gives a new data directory the streams that the tier has, each with its newest events. */
+    /** Gives a new data directory the streams that the tier has, each with its newest events, and the reservation of a true stop mark. */
     public static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
         try {
             Restore restore = restore(tryStore(url, data.id(), data.path()));
@@ -81,31 +81,15 @@ public final class TierStart {
                 int streams = restore.run(directory, record -> neededMs(record, defaults));
                 LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
             });
-            inherit(url, restore, data);
+            StopMark mark = new TierOwner(url.open(), data.id(), 0, data.path()).inherit(restore::hasAllOf);
+            if (mark != null) {
+                data.reservation().inherit(mark.reservation());
+                LOG.info("the last server stopped in order, and the tier has all its events");
+            }
         } catch (IOException e) {
             throw new IllegalStateException(
                     "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
         }
-    }
-
-    /**
-     * Goes on as after a stop in order, if the last owner has left a mark for exactly these archives. Our claim ends the mark before any
-     * client comes. If the process ends in between, the next start announces a possible loss.
-     */
-    private static void inherit(StoreUrl url, Restore restore, DataDirectory data) throws IOException {
-        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
-        String newest = owner.newest();
-        StopMark mark = owner.newestMark();
-        if (mark == null) {
-            return;
-        }
-        if (!restore.hasAllOf(mark)) {
-            LOG.warn("the last server stopped in order, but the tier doesn't have what that server left there");
-            return;
-        }
-        owner.succeed(newest);
-        data.reservation().inherit(mark.reservation());
-        LOG.info("the last server stopped in order, and the tier has all its events");
     }
 
     /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */

@@ -2,20 +2,21 @@ package dev.tidemark.tier.sync;
 
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.Tier;
-import dev.tidemark.tier.TierFigures;
-import dev.tidemark.tier.TierUpload;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,9 +32,8 @@ public final class TierStop {
     private static final int LINE_NAMES_MAX = 100;
 
     private final Vertx vertx;
-    private final TierSync.Ports shard;
-    private final TierUpload upload;
-    private final TierFigures figures;
+    private final Marks marks;
+    private final Tier tier;
     private final Supplier<Future<?>> uploadAll;
 
     /** True if the uploads have ended well. */
@@ -41,9 +41,8 @@ public final class TierStop {
 
     TierStop(Vertx vertx, TierSync.Ports shard, Tier tier, Supplier<Future<?>> uploadAll) {
         this.vertx = vertx;
-        this.shard = shard;
-        this.upload = tier.upload;
-        this.figures = tier.figures;
+        this.marks = new Marks(shard, tier.upload::has);
+        this.tier = tier;
         this.uploadAll = uploadAll;
     }
 
@@ -56,9 +55,9 @@ public final class TierStop {
         Future<?> timeout = vertx.timer(timeoutMs);
         Future<?> all = copyUntil(folds.otherwiseEmpty(), timeout);
         return Future.any(all, timeout).transform(ended -> {
-            upload.stop();
-            copied = all.succeeded() && figures.isReached();
-            String why = all.isComplete() ? figures.warning() : "shutdown_timeout is over";
+            tier.upload.stop();
+            copied = all.succeeded() && tier.figures.isReached();
+            String why = all.isComplete() ? tier.figures.warning() : "shutdown_timeout is over";
             return vertx.executeBlocking(() -> nameTheRest(why), false);
         });
     }
@@ -74,8 +73,9 @@ public final class TierStop {
     }
 
     private int nameTheRest(String why) {
-        List<String> left = shard.streams().stream()
-                .filter(stream -> !upload.has(stream.id(), count(stream).watermark()))
+        List<String> left = marks.shard.streams().stream()
+                .filter(stream ->
+                        !tier.upload.has(stream.id(), marks.count(stream).watermark()))
                 .map(stream -> stream.name().value())
                 .sorted()
                 .toList();
@@ -97,58 +97,64 @@ public final class TierStop {
         }
     }
 
-    private ArchiveCount count(LiveStream stream) {
-        return shard.source(stream).archive().get().count();
-    }
-
-    /**
-     * Leaves the mark of a single server, if the tier has everything. Called when keepers and folds have ended, and the reservation is written.
-     * Never fails.
-     */
+    /** Leaves the mark of a single server, once keepers and folds have ended, and the reservation is written. Never fails. */
     public Future<?> leaveMark(ReservationFile file) {
-        return !copied
-                ? Future.succeededFuture()
-                : bounded(() -> {
-                    ReservationFile.Reservation reservation = file.read();
-                    if (reservation == null || !reservation.clean()) {
-                        LOG.info(
-                                "a stream is unfolded or ends with a loss: a start from the tier will announce a possible loss");
-                        return false;
-                    }
-                    return mark(file.text());
-                });
+        return copied ? leave(() -> marks.afterStop(file.read(), file.text())) : Future.succeededFuture();
     }
 
-    /**
-     * Leaves the mark of a shard whose Redis has come back older, after the last uploads. Every stream must be open: a closed one may have had
-     * events of an earlier owner in Redis. Never fails.
-     */
+    /** Leaves the mark of a shard whose Redis has come back older, after the last uploads. Never fails. */
     public Future<?> leaveMark(String reservation) {
-        boolean allKnown =
-                shard.streams().stream().allMatch(stream -> stream.snapshot().isOpen() && !stream.hasLossAtEnd());
-        return allKnown ? bounded(() -> mark(reservation)) : Future.succeededFuture();
+        return leave(() -> marks.afterRescue(reservation));
     }
 
-    private Future<?> bounded(Callable<Boolean> marking) {
-        Future<?> left = TierStart.onWorker(vertx, marking)
+    private Future<?> leave(Callable<Optional<StopMark>> ifWhole) {
+        Future<?> left = TierStart.onWorker(vertx, () -> {
+                    Optional<StopMark> mark = ifWhole.call();
+                    if (mark.isPresent()) {
+                        tier.upload.leave(mark.get());
+                        int streams = marks.shard.streams().size();
+                        LOG.info("the tier has all events of {} streams", streams);
+                    }
+                    return mark;
+                })
                 .onFailure(failure -> LOG.warn("the tier can't be told of the stop: {}", failure.getMessage()));
         return Future.any(left.otherwiseEmpty(), vertx.timer(MARK_MS));
     }
 
-    private boolean mark(String reservation) throws IOException {
-        Map<StreamId, ArchiveCount> ends = new HashMap<>();
-        for (LiveStream stream : shard.streams()) {
-            ArchiveCount count = count(stream);
-            if (!upload.has(stream.id(), count.watermark()) || !shard.hasAllAcknowledged(stream)) {
-                LOG.info(
-                        "the tier lacks events of stream {}: a start from the tier will announce a possible loss",
-                        stream.name());
-                return false;
-            }
-            ends.put(stream.id(), count);
+    /** Gives a mark only if the tier has everything. Blocks. */
+    record Marks(TierSync.Ports shard, BiPredicate<StreamId, Position> tierHas) {
+        Optional<StopMark> afterStop(ReservationFile.@Nullable Reservation written, String text) {
+            return written != null && written.clean()
+                    ? ifCopied(text)
+                    : none("a stream is unfolded or ends with a loss");
         }
-        upload.leave(StopMark.of(ends, reservation));
-        LOG.info("the tier has all events of {} streams", ends.size());
-        return true;
+
+        /** Every stream must be open: a closed one may have had events of an earlier owner in Redis. */
+        Optional<StopMark> afterRescue(String reservation) {
+            boolean allKnown = shard.streams().stream()
+                    .allMatch(stream -> stream.snapshot().isOpen() && !stream.hasLossAtEnd());
+            return allKnown ? ifCopied(reservation) : Optional.empty();
+        }
+
+        private Optional<StopMark> ifCopied(String reservation) {
+            Map<StreamId, ArchiveCount> ends = new HashMap<>();
+            for (LiveStream stream : shard.streams()) {
+                ArchiveCount count = count(stream);
+                if (!tierHas.test(stream.id(), count.watermark()) || !shard.hasAllAcknowledged(stream)) {
+                    return none("the tier lacks events of stream " + stream.name());
+                }
+                ends.put(stream.id(), count);
+            }
+            return Optional.of(StopMark.of(ends, reservation));
+        }
+
+        private static Optional<StopMark> none(String why) {
+            LOG.info("{}: a start from the tier will announce a possible loss", why);
+            return Optional.empty();
+        }
+
+        private ArchiveCount count(LiveStream stream) {
+            return shard.source(stream).archive().get().count();
+        }
     }
 }

@@ -156,7 +156,7 @@ public final class TierSync {
 
     /** The tier's part in one stop of the shard. */
     public TierStop newStop() {
-        return new TierStop(vertx, shard, tier, this::uploadLast);
+        return new TierStop(vertx, shard, tier, () -> uploadAll(true));
     }
 
     public ArchiveReader over(ArchiveReader local, LiveStream stream) {
@@ -250,7 +250,7 @@ public final class TierSync {
             if (figures().isReached()) {
                 reachedNs = clock.monotonicNs();
                 if (required) {
-                    uploadUrgent();
+                    tier.upload.now(urgent(shard, tier::safe).map(shard::source).toList());
                 }
             }
             return this;
@@ -280,21 +280,16 @@ public final class TierSync {
         trialAtNs = clock.monotonicNs() + TRIAL_NS;
     }
 
-    /** Uploads events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
-    private void uploadUrgent() throws IOException {
-        tier.upload.now(shard.streams().stream()
-                .filter(this::isUrgent)
-                .map(shard::source)
-                .toList());
-    }
-
-    private boolean isUrgent(LiveStream stream) {
-        return !stream.id().generation().isAdopted() && stream.foldSoonThrough().isAfter(tier.safe(stream.id()));
+    /** The streams with events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
+    static Stream<? extends LiveStream> urgent(Ports shard, SafeMark safe) {
+        return shard.streams().stream()
+                .filter(stream -> !stream.id().generation().isAdopted())
+                .filter(stream -> stream.foldSoonThrough().isAfter(safe.of(stream.id())));
     }
 
     /** True if there are events that only this server may have. Any thread. */
     public boolean hasUrgent() {
-        return shard.streams().stream().anyMatch(this::isUrgent);
+        return urgent(shard, tier::safe).findAny().isPresent();
     }
 
     /** Fails if the last call didn't reach the tier. */
@@ -315,7 +310,7 @@ public final class TierSync {
         return uploads.call(() -> {
                     // One upload serves all clients that were waiting in line.
                     if (!kept.getAsBoolean() && awaited.getAsBoolean()) {
-                        tier.upload.now(shard.source(stream));
+                        tier.upload.now(List.of(shard.source(stream)));
                     }
                     return this;
                 })
@@ -337,23 +332,17 @@ public final class TierSync {
         tier.upload.stop();
     }
 
-    /** Uploads everything that is folded, and the tombstones. */
-    public Future<?> uploadAll() {
+    /** Uploads everything that is folded, and the tombstones. The last owner also deletes the rest of deleted streams. */
+    public Future<?> uploadAll(boolean lastOwner) {
         return uploads.call(() -> {
             tier.upload.finish();
             if (figures().isReached()) {
                 var unused = tier.upload.remove(List.copyOf(deleted.keySet()));
             }
+            if (lastOwner) {
+                tier.upload.finishDeleting();
+            }
             return this;
         });
-    }
-
-    /** The same for a stop after which no other owner goes on with the deletions. */
-    private Future<?> uploadLast() {
-        return uploadAll()
-                .compose(uploaded -> uploads.call(() -> {
-                    tier.upload.finishDeleting();
-                    return this;
-                }));
     }
 }
