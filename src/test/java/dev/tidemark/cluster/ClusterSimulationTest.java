@@ -37,7 +37,13 @@ class ClusterSimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    @EnumSource(
+            names = {
+                "STARTS_WITHOUT_THE_FENCE",
+                "GIVES_WITHOUT_COMPARING",
+                "CLAIMS_WITHOUT_THE_EPOCH",
+                "APPENDS_WITHOUT_THE_REPLICA"
+            })
     void aBugIsFound(Mutant mutant) {
         Simulation.assertFound(mutant.toString(), seed -> new ClusterSimulation(seed, mutant));
     }
