@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
@@ -544,7 +545,10 @@ class PipelineSimulation implements Simulation {
             } else {
                 kill();
             }
-            return;
+            // Otherwise the next append nearly always comes before the next stop.
+            if (forgetful || !world.liveStream().hasLossAtEnd() || random.nextBoolean()) {
+                return;
+            }
         }
         calm();
         pass(1_500);
@@ -570,10 +574,17 @@ class PipelineSimulation implements Simulation {
             world.liveLog.holdBytes(Command.APPEND);
             append();
         }
+        LiveStream before = world.liveStream();
         world.handOver(() -> {
             world.liveLog.arrive();
             world.liveLog.deliver();
         });
+        if (before.hasLossAtEnd()) {
+            assertFalse(world.startedClean(), "a stream that ends with a loss is taken for one that stopped in order");
+            // A Redis without the fence of this loss also lacks the new owner's claim. Claims are left to
+            // RescueSimulation.
+            olderRedis.copy();
+        }
     }
 
     private void kill() {

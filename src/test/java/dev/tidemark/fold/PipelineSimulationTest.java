@@ -162,6 +162,17 @@ class PipelineSimulationTest {
     }
 
     @Test
+    void aHandOverThatLeavesItsNoteDespiteALossAtTheEndIsFound() {
+        Simulation.assertFoundSoon("a note despite a loss at the end", "ends with a loss", seed -> {
+            PipelineSimulation simulation = new PipelineSimulation(seed);
+            simulation
+                    .world()
+                    .handOverWith(ports -> PortMutants.without(HandOver.Ports.class, ports, "hasLossAtEnd", false));
+            return simulation;
+        });
+    }
+
+    @Test
     void aReadThatStartsBehindALossIsFound() {
         Simulation.assertFound(
                 "a loss at the beginning that isn't told",
