@@ -38,7 +38,7 @@
     <!-- The client's jar and its POM, without their endings. -->
     <client>${project.build.directory}/tidemark-client</client>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
-    <test.jvms>2</test.jvms>
+    <test.jvms>3</test.jvms>
     <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.compiler>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->

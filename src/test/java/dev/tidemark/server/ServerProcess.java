@@ -103,7 +103,11 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts another build, such as that of a release, and doesn't wait. */
     public static ServerProcess launchJar(String jar, Path data, Map<String, String> environment, String... words) {
-        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER, "-jar", jar));
+        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER));
+        if (jar.equals(jar())) {
+            command.addAll(SharedClasses.use());
+        }
+        command.addAll(List.of("-jar", jar));
         command.addAll(List.of(words));
         command.addAll(List.of("--data", data.toString()));
         ProcessBuilder builder = new ProcessBuilder(command);
