@@ -562,14 +562,14 @@
               <goal>run</goal>
             </goals>
             <configuration>
-              <target>
-                <concat>
-                  <header filtering="no">The slowest test classes; all are in target/test-durations.txt:${line.separator}</header>
-                  <fileset dir="${project.build.directory}" includes="test-durations.txt"/>
+              <target xmlns:if="ant:if">
+                <loadfile property="slowest" srcFile="${project.build.directory}/test-durations.txt" quiet="true">
                   <filterchain>
                     <headfilter lines="8"/>
                   </filterchain>
-                </concat>
+                </loadfile>
+                <echo if:set="slowest" level="info"
+                      message="The slowest test classes; all are in target/test-durations.txt:${line.separator}${slowest}"/>
                 <concat fixlastline="yes">
                   <fileset dir="${project.build.directory}" includes="skipped-tests/*"/>
                 </concat>
