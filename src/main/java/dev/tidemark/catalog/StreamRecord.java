@@ -99,7 +99,7 @@ public record StreamRecord(
     }
 
     /** The oldest {@link StoredFormat} whose servers understand this record. */
-    int storedFormat() {
+    public int storedFormat() {
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(1, Math::max);
     }
 }

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterFormat implements FormatMarks.Places {
     private final String tierUrl;
-    private final Path data;
+    private final Path scratch;
     private volatile @Nullable Node node;
 
     /** @param data the directory of the node */
     public ClusterFormat(String tierUrl, Path data) {
         this.tierUrl = tierUrl;
-        this.data = data;
+        scratch = data.resolve("format.part");
     }
 
     /** Names the node whose view of the cluster counts. Comes before any shard starts. */
@@ -32,7 +32,7 @@ public final class ClusterFormat implements FormatMarks.Places {
     @Override
     public void mark(int format) throws IOException {
         ObjectStore tier = StoreUrl.parse(tierUrl).open();
-        if (FormatMark.ofCluster(tier) >= format) {
+        if (FormatMark.of(tier) >= format) {
             return;
         }
         Node own = Objects.requireNonNull(node);
@@ -42,8 +42,8 @@ public final class ClusterFormat implements FormatMarks.Places {
                     StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard)))
                             .open(),
                     format,
-                    data);
+                    scratch);
         }
-        FormatMark.write(tier, format, data);
+        FormatMark.write(tier, format, scratch);
     }
 }

@@ -97,6 +97,16 @@ public final class MemoryBudget {
         return bytes() + more - (bytesMax - reserve);
     }
 
+    /** Asks all keepers to make room for an append that was refused. No append needs more than half of the bound to be free. */
+    void want(long more, long nowNs) {
+        pool.want(Math.min(more, bytesMax / 2), nowNs);
+    }
+
+    /** Bytes that all keepers should leave free beside the reserve. */
+    long wanted(long nowNs) {
+        return pool.wanted(nowNs);
+    }
+
     // ---- Redis, and the disk under Redis ----
 
     /**

@@ -6,8 +6,27 @@ import java.util.stream.Stream;
 
 /** The memory that the keepers of all shards of a process share ({@code memory.max}). Each takes what it needs. Any thread. */
 public final class MemoryPool {
+    /** Time for which all keepers keep room for a refused append. Longer than the pause before its retry. */
+    private static final long WANTED_NS = 3_000_000_000L;
+
     /** The bytes of each running shard. A shard that has left counts no more, whatever it still gives back. */
     private volatile AtomicLong[] shares = {};
+
+    // Guarded by this object.
+    private long wanted;
+    private long wantedUntilNs;
+
+    synchronized void want(long bytes, long nowNs) {
+        if (bytes >= wanted(nowNs)) {
+            wanted = bytes;
+            wantedUntilNs = nowNs + WANTED_NS;
+        }
+    }
+
+    /** Bytes of the greatest append that was refused lately; 0 if there is none. */
+    synchronized long wanted(long nowNs) {
+        return nowNs - wantedUntilNs < 0 ? wanted : 0;
+    }
 
     synchronized void join(AtomicLong share) {
         shares = Stream.concat(Arrays.stream(shares), Stream.of(share)).toArray(AtomicLong[]::new);

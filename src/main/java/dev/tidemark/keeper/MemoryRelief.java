@@ -43,17 +43,20 @@ public final class MemoryRelief {
         budget.changed(difference);
     }
 
-    /** Tries to make room for more bytes of a stripe that already holds {@code held}. False if that didn't help. */
+    /** Tries to make room for more bytes of a stripe that already holds {@code held}. False if that didn't help: then other keepers make room for the retry. */
     public boolean makesRoomFor(long more, long held) {
         free(budget.surplus(more));
         boolean hasRoom = budget.hasRoomFor(more, held);
-        refused |= !hasRoom;
+        if (!hasRoom) {
+            refused = true;
+            budget.want(more, clock.monotonicNs());
+        }
         return hasRoom;
     }
 
     /** Frees this keeper's share of the surplus. */
     void tick() {
-        long surplus = budget.surplus(0);
+        long surplus = budget.surplus(budget.wanted(clock.monotonicNs()));
         if (surplus > 0 && bytes > 0) {
             double share = (double) bytes / Math.max(bytes, budget.bytes());
             free((long) Math.ceil(surplus * share));

@@ -5,6 +5,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.ConfigurationException;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import java.io.IOException;
@@ -37,6 +38,7 @@ public final class OfflineRestore {
             throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
+            data.mark(FormatMark.of(backup));
             data.fillArchive(unfinished -> new Restore(backup, report, Clock.system(), progress).run(unfinished));
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));

@@ -104,6 +104,7 @@ public final class Backup {
         String name = objects.record(StreamObjects.EPOCH, known.records);
         Path file = Files.createTempFile("tidemark", ".json");
         try {
+            FormatMark.admit(store, record, file);
             Files.writeString(file, record);
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));

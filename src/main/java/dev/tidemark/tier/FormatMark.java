@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,10 +30,9 @@ public final class FormatMark {
     /**
      * Marks a store. Must have returned before anything is stored in that format.
      *
-     * @param data a directory in which a file may be written and removed
+     * @param scratch a file that may be written and removed
      */
-    public static void write(ObjectStore store, int format, Path data) throws IOException {
-        Path scratch = data.resolve("format.part");
+    public static void write(ObjectStore store, int format, Path scratch) throws IOException {
         String mark = "format-" + format;
         String text = "{\"format\":" + format + ",\"id\":\"" + mark + "\",\"name\":\"" + NEEDS
                 + "\",\"shards\":0,\"redis\":\"" + mark + "\"}\n";
@@ -41,9 +41,34 @@ public final class FormatMark {
         store.putText("cluster/" + NEEDS + "_" + mark, text, scratch);
     }
 
-    /** The format of a cluster's tier, by the mark that {@link #write} makes last. */
-    public static int ofCluster(ObjectStore store) throws IOException {
-        return formatOf(store.list("cluster/"));
+    /**
+     * The format of a store, by the mark that {@link #write} makes last.
+     *
+     * @throws IOException if this version doesn't read it
+     */
+    public static int of(ObjectStore store) throws IOException {
+        return readable(formatOf(store.list("cluster/")));
+    }
+
+    private static int readable(int format) throws IOException {
+        if (format > StoredFormat.newest()) {
+            throw new IOException(StoredFormat.refusal("the copy", format));
+        }
+        return format;
+    }
+
+    /** Marks a store for a record that is about to be stored there, unless it has that mark or needs none. */
+    static void admit(ObjectStore store, String record, Path scratch) throws IOException {
+        int format;
+        try {
+            format = RecordText.parse(record).storedFormat();
+        } catch (IOException damaged) {
+            // The stream's events must be copied all the same.
+            return;
+        }
+        if (format > 1 && format > of(store)) {
+            write(store, format, scratch);
+        }
     }
 
     /** The newest format that a listing has a mark of. */
@@ -61,10 +86,7 @@ public final class FormatMark {
      * @throws IOException if a mark names a format that this version doesn't read
      */
     public static List<ObjectStore.Stored> checked(List<ObjectStore.Stored> listing) throws IOException {
-        int format = formatOf(listing);
-        if (format > StoredFormat.newest()) {
-            throw new IOException(StoredFormat.refusal("the copy", format));
-        }
+        var unused = readable(formatOf(listing));
         return listing.stream()
                 .filter(object -> !NAME.matcher(object.name()).matches())
                 .toList();

@@ -55,6 +55,7 @@ final class TierRecords {
             return known.object().name();
         }
         String name = objects.recordAfter(known == null ? null : known.object().name(), writer.epoch());
+        FormatMark.admit(store, record, writer.scratch());
         writer.putText(name, record);
         newest.put(objects, new Newest(new ObjectStore.Stored(name, content.length), digest));
         if (known != null) {

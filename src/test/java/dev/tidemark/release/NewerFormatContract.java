@@ -52,7 +52,7 @@ abstract class NewerFormatContract {
     }
 
     void mark(Path store) throws IOException {
-        FormatMark.write(StoreUrl.parse(store.toUri().toString()).open(), NEWER, work);
+        FormatMark.write(StoreUrl.parse(store.toUri().toString()).open(), NEWER, work.resolve("scratch"));
     }
 
     static List<String> files(Path folder) throws IOException {
@@ -123,19 +123,48 @@ abstract class NewerFormatContract {
     }
 
     @Test
-    void aServerMarksItsDirectoryAndItsTierBeforeItStoresANewerSetting() throws IOException {
+    void eachPlaceThatGetsANewerSettingIsMarked() throws Exception {
         Path tier = work.resolve("next-tier");
         Map<String, String> settings = Release.withTier(tier);
+        String nextJar = NextBuild.jar(work);
+        Path backup = work.resolve("next-backup");
         try (ServerProcess next =
-                ServerProcess.launchJar(NextBuild.jar(work), work.resolve("next"), settings, "serve", "--port", "0")) {
+                ServerProcess.launchJar(nextJar, work.resolve("next"), settings, "serve", "--port", "0")) {
             assertEquals(201, next.api().append("a", List.of("1")).status());
             assertFalse(isMarked(tier));
             assertEquals(201, next.api().put("b", NEW_SETTING).status());
+            ProcessBuilder backingUp = new ProcessBuilder(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-jar",
+                    nextJar,
+                    "backup",
+                    backup.toString(),
+                    "--url",
+                    next.url());
+            assertEquals(
+                    0,
+                    backingUp
+                            .redirectErrorStream(true)
+                            .redirectOutput(work.resolve("log").toFile())
+                            .start()
+                            .waitFor());
             next.terminate();
             next.assertCleanLog();
         }
         assertRefused("data", work.resolve("next/archive"), "next", settings, "serve", "--port", "0");
-        assertRefused("copy", tier, "new", settings, "serve", "--port", "0");
+        assertTrue(isMarked(tier) && isMarked(backup));
+
+        try (ServerProcess restore = ServerProcess.launchJar(
+                        nextJar, work.resolve("restored"), Map.of(), "restore", backup.toString());
+                ServerProcess filled =
+                        ServerProcess.launchJar(nextJar, work.resolve("filled"), settings, "serve", "--port", "0")) {
+            restore.awaitEnd();
+            assertEquals(0, restore.process().exitValue());
+            assertEquals("refuse", late(filled, "b"));
+        }
+        for (String data : List.of("restored", "filled")) {
+            assertRefused("data", work.resolve(data + "/archive"), data, Map.of(), "serve", "--port", "0");
+        }
     }
 
     private static boolean isMarked(Path tier) {

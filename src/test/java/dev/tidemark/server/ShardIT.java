@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -165,6 +167,26 @@ class ShardIT {
         Host host = new Host("node-" + epoch);
         host.start(epoch);
         return host;
+    }
+
+    @Test
+    void aShardUsesMoreThanItsPartOfMemoryUntilAnotherOneNeedsIt() throws IOException {
+        settings.put("TIDEMARK_MEMORY_MAX", "16MiB");
+        Host host = owner(1);
+        await(host.shards.start(1, 1, false));
+        Api other = new Api("http://127.0.0.1:"
+                + await(ShardWarmUp.listen(host.node, host.shards.server(1))).port());
+        String event = '"' + "x".repeat(10_000) + '"';
+        ConditionFactory retried = Awaitility.await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30));
+        for (int i = 0; i < 32; i++) {
+            retried.until(() ->
+                    host.api.append("cached", Collections.nCopies(50, event)).status() == 201);
+        }
+        assertEquals(200, host.api.fold("cached").status());
+        assertTrue(host.shards.server(0).shard().figures().keepers().memoryBytes() > 10 << 20);
+
+        retried.until(
+                () -> other.append("large", Collections.nCopies(250, event)).status() == 201);
     }
 
     @Test

@@ -120,7 +120,7 @@ public enum Setting {
         if (noneAllowed && text.equals("none")) {
             return Units.NONE;
         }
-        if (form != Form.COUNT && !(written instanceof String)) {
+        if ((form == Form.DURATION || form == Form.SIZE) && !(written instanceof String)) {
             throw wrong(text, "has no unit");
         }
         return switch (form) {

@@ -129,7 +129,10 @@ public final class AppendQueue {
         String stream = "stream '" + context.stream.name() + "'";
         String detail = switch (full) {
             case MEMORY ->
-                "memory.max is reached, and " + stream + " holds its share; more is free when its events are folded";
+                context.heldBytes + heapBytes == 0
+                        ? "memory.max is reached; other streams are making room"
+                        : "memory.max is reached, and " + stream
+                                + " holds its share; more is free when its events are folded";
             case REDIS_MEMORY ->
                 "Redis is nearly out of memory (OOM), and " + stream
                         + " has had its share of the rest; more is free when its events are folded and trimmed";

@@ -15,7 +15,6 @@ import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -34,13 +33,8 @@ public final class LocalState implements ShardState {
     private final Found found;
     private final FormatGate formats;
 
-    private LocalState(Vertx vertx, Found found, TierSync.@Nullable Options tier) {
-        formats = new FormatMarks(vertx, format -> {
-            found.data().mark(format);
-            if (tier != null) {
-                FormatMark.write(tier.url().open(), format, found.data().path());
-            }
-        });
+    private LocalState(Vertx vertx, Found found) {
+        formats = new FormatMarks(vertx, found.data()::mark);
         this.vertx = vertx;
         this.found = found;
     }
@@ -71,7 +65,7 @@ public final class LocalState implements ShardState {
                                     null,
                                     Evidence.Claims.NONE)));
                 })
-                .map(found -> new LocalState(vertx, found, options.tier()));
+                .map(found -> new LocalState(vertx, found));
     }
 
     /**
@@ -121,6 +115,7 @@ public final class LocalState implements ShardState {
         return onDisk;
     }
 
+    /** A tier and a backup get their marks with the first record that needs them. */
     @Override
     public FormatGate formats() {
         return formats;

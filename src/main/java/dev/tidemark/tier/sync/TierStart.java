@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreTrial;
@@ -77,6 +78,7 @@ public final class TierStart {
         try {
             Restore restore = restore(tryStore(url, data.id(), data.path()));
             LOG.info("the data directory is new: looking for streams in {}", url);
+            data.mark(FormatMark.of(url.open()));
             data.fillArchive(directory -> {
                 int streams = restore.run(directory, record -> neededMs(record, defaults));
                 LOG.info("the data directory is new: {} streams are taken from {}", streams, url);

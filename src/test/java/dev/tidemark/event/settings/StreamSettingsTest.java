@@ -2,6 +2,7 @@ package dev.tidemark.event.settings;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.EnumMap;
 import java.util.Map;
@@ -31,5 +32,13 @@ class StreamSettingsTest {
             StreamSettings fitting = assertDoesNotThrow(() -> defaults.givingWayTo(chosen), "seed " + seed);
             chosen.forEach((setting, value) -> assertEquals(value, fitting.value(setting)));
         }
+    }
+
+    @Test
+    void aChoiceThatIsNoWordIsToldTheWords() {
+        assertEquals(
+                "late: '1' isn't one of rescue, refuse",
+                assertThrows(IllegalArgumentException.class, () -> Setting.LATE.parse(1))
+                        .getMessage());
     }
 }

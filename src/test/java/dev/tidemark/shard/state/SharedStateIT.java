@@ -19,7 +19,7 @@ class SharedStateIT extends ShardStateContract {
     @Override
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
         FormatGate ofOneShard = new FormatMarks(
-                vertx, format -> FormatMark.write(options.tier().url().open(), format, work));
+                vertx, format -> FormatMark.write(options.tier().url().open(), format, work.resolve("scratch")));
         return new TakeOver(vertx, options, owner, steps, clock).open(data, false, ofOneShard);
     }
 }
