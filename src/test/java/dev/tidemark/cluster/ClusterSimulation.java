@@ -122,6 +122,7 @@ final class ClusterSimulation implements Simulation {
                 node.failing = random.nextInt(2) * 50;
                 node.slow = random.nextInt(2) * 30;
                 node.diskFull = random.nextInt(3) == 0;
+                node.pausesInAStart = random.nextBoolean();
             }
             default -> {
                 if (living().size() < NODES_MAX) {
@@ -205,6 +206,7 @@ final class ClusterSimulation implements Simulation {
         traffic.flows = false;
         for (SimulatedNode node : nodes) {
             node.paused = false;
+            node.pausesInAStart = false;
             node.cut = false;
             node.failing = 0;
             node.slow = 0;

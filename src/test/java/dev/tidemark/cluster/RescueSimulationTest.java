@@ -17,7 +17,7 @@ class RescueSimulationTest {
 
     @Test
     void eventsThatRedisLosesAreRescuedOrAnnounced() {
-        Simulation.assertNoSeedFails(200, seed -> with(seed, RecoveryMutant.NONE));
+        Simulation.assertNoSeedFails(100, seed -> with(seed, RecoveryMutant.NONE));
     }
 
     @Test

@@ -49,6 +49,9 @@ final class SimulatedNode implements ShardHost {
 
     boolean diskFull;
     boolean paused;
+    /** True if the process is paused as soon as a start has claimed its prefix. */
+    boolean pausesInAStart;
+
     boolean cut;
     boolean tierAway;
     boolean dead;
@@ -193,6 +196,8 @@ final class SimulatedNode implements ShardHost {
             }
             trace.accept(id + " claims " + server);
             servers.put(shard, server);
+            paused |= pausesInAStart;
+            pausesInAStart = false;
             takenOver.onComplete(result -> {
                 if (fails || result.failed()) {
                     trace.accept(id + " fails to start " + server);

@@ -280,7 +280,9 @@ final class SimulatedServer {
     }
 
     void answered(Upload upload) {
+        int before = tier.safeMark();
         upload.answer().run();
+        shard.checkConfirmed(this, before);
         checkMarks();
     }
 

@@ -176,6 +176,11 @@ final class SimulatedShard {
         check(server.ended || tier.through() >= newest, "a flush leaves events behind", server);
     }
 
+    /** A segment must not count for a server that has lost the tier, because the successor may not have listed that segment. */
+    void checkConfirmed(SimulatedServer server, int safeMarkBefore) {
+        check(server.tier.isNewest() || server.tier.safeMark() == safeMarkBefore, "an old owner raises S", server);
+    }
+
     /** A late start must not fence a later owner. That one would be replaced, but the shard would be away meanwhile. */
     void checkSuccessor(SimulatedServer starter, long replaced) {
         check(starter.epoch > replaced, "a late start fences a later owner", starter);
