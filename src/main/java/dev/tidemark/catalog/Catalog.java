@@ -151,11 +151,9 @@ public final class Catalog {
     public Future<Renewal> renew(CatalogEntry stream, StreamName past, long nowMs) {
         return inTurn(stream, () -> {
             StreamRecord ended = stream.record;
-            StreamId id = new StreamId(ended.id().name(), Generation.adopted(random));
             Renewal both = new Renewal(
                     new CatalogEntry(ended.past(past), stream.settings),
-                    new CatalogEntry(
-                            new StreamRecord(id, ended.settings(), nowMs, false, ended.adoption()), stream.settings));
+                    new CatalogEntry(ended.renewed(Generation.adopted(random), nowMs), stream.settings));
             return store.rename(ended, both.past, both.next).map(renamed -> {
                 stream.hasEnded = true;
                 return both;

@@ -1,6 +1,7 @@
 package dev.tidemark.catalog;
 
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that is stored about a stream besides its events. {@link RecordText} writes and reads it.
  *
- * <p>A new attribute is a component here and a field in {@link RecordText}. If older servers must not pass over it, it counts in
- * {@link #storedFormat} too.
+ * <p>A new attribute is a component here and a field in {@link RecordText}; the compiler then asks for it in each copy below. An older server
+ * drops an unknown attribute when it writes the record. If that does harm, the attribute counts in {@link #storedFormat} too.
  *
  * @param id name and generation
  * @param settings settings that were chosen for this stream; the others follow the configuration's defaults. {@code stripes} and
@@ -74,6 +75,11 @@ public record StreamRecord(
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
     StreamRecord past(StreamName name) {
         return new StreamRecord(new StreamId(name, id.generation()), settings, createdMs, false, null, 0, keyEnds);
+    }
+
+    /** The record of the new, empty stream that takes an adopted stream's name. */
+    StreamRecord renewed(Generation next, long nowMs) {
+        return new StreamRecord(new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null);
     }
 
     /** The record that takes this one's place when the stream is deleted. */

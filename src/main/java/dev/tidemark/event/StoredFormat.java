@@ -14,7 +14,7 @@ public final class StoredFormat {
 
     private StoredFormat() {}
 
-    /** The newest format that this version reads. */
+    /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
         return 1;
     }

@@ -40,7 +40,7 @@ public final class HandOver {
         /** Writes to Redis that the shard stopped in order, and where its ids and frontiers stand. */
         Future<Void> leaveNote();
 
-        /** Writes the same to the tier, if the tier has every event. Never fails. */
+        /** Writes the same to the tier, if the tier has every event. For a Redis that has lost our claim. Never fails. */
         Future<?> leaveMark();
 
         Future<?> closeLiveLog();

@@ -26,7 +26,7 @@ public enum Setting {
     STRIPES("stripes", Form.COUNT, 1, 1, Setting.STRIPES_MAX, false),
     ROLL("roll", "daily", "hourly");
 
-    /** Forms of a value. */
+    /** Forms of a value. Another form, such as free text, needs a case in {@link #read} and {@link #format}. */
     public enum Form {
         COUNT,
         DURATION,
