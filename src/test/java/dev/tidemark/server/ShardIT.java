@@ -26,8 +26,10 @@ import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.sync.TierSync;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -90,6 +92,13 @@ class ShardIT {
 
     private static <T> T await(Future<T> future) {
         return future.toCompletionStage().toCompletableFuture().join();
+    }
+
+    /** A loop reads its sockets before it runs a timer. So afterwards the hosts know of connections that were closed. */
+    private void awaitTurnOfAllEventLoops() {
+        for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
+            var unused = loop.schedule(() -> {}, 50, TimeUnit.MILLISECONDS).syncUninterruptibly();
+        }
     }
 
     /** One node, which hosts shard 0 once that is started. */
@@ -579,6 +588,7 @@ class ShardIT {
         assertEquals(List.of(data.resolve("next/shard-0/3")), Disk.entries(data.resolve("next/shard-0")));
 
         var unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        awaitTurnOfAllEventLoops();
         next.start(3);
         assertEquals(List.of("1"), next.payloads("orders"));
     }
