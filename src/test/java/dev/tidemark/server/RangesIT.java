@@ -37,7 +37,7 @@ class RangesIT {
     }
 
     private static Api api() {
-        return SERVER.api();
+        return SERVER.sharedApi();
     }
 
     @BeforeAll

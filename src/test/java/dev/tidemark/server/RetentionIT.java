@@ -27,7 +27,7 @@ class RetentionIT {
     static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_FOLD_MAX_LAG", "1s"));
 
     private static Api api() {
-        return SERVER.api();
+        return SERVER.sharedApi();
     }
 
     private static void create(String stream, String settings) {

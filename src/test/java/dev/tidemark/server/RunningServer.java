@@ -25,6 +25,7 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
     private @Nullable Path root;
     private @Nullable Path data;
     private @Nullable ServerProcess process;
+    private volatile @Nullable Api shared;
 
     /** @param environment configuration, as {@code TIDEMARK_…} variables */
     public RunningServer(Map<String, String> environment) {
@@ -39,6 +40,7 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
         root = Files.createTempDirectory("tidemark-it");
         data = Files.createDirectories(root.resolve("some/where/data"));
         process = ServerProcess.start(data, environment);
+        shared = api();
     }
 
     @Override
@@ -69,6 +71,11 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
         return process().api();
     }
 
+    /** As {@link #api}, but the same client until a restart. For tests with thousands of requests, to keep their connection. */
+    public Api sharedApi() {
+        return Objects.requireNonNull(shared, "made by each start");
+    }
+
     public String url() {
         return process().url();
     }
@@ -92,6 +99,7 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
     private void startAgain() {
         process().assertCleanLog();
         process = ServerProcess.start(data(), environment);
+        shared = api();
     }
 
     /** A plain client of the child Redis. */

@@ -27,7 +27,7 @@ class StripesIT {
     Path folder;
 
     private static Api api() {
-        return SERVER.api();
+        return SERVER.sharedApi();
     }
 
     private static double payloadsMoved() {

@@ -35,7 +35,7 @@ class SubscriptionsIT {
     }
 
     private static Api api() {
-        return SERVER.api();
+        return SERVER.sharedApi();
     }
 
     private static RawWebSocket follow(String stream, String query, String... headers) throws IOException {

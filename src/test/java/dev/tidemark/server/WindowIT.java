@@ -40,7 +40,7 @@ class WindowIT {
     Path folder;
 
     private static Api api() {
-        return SERVER.api();
+        return SERVER.sharedApi();
     }
 
     private static Api.Answer append(String stream, String type, String body, String... more) {
