@@ -86,6 +86,7 @@ paths:
                     type: array
                     items: {type: integer, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
   /v1/streams/{stream}:

@@ -80,6 +80,13 @@ class SamplesIT {
         try (RedisProcess redis = RedisProcess.start(work.resolve("cluster/redis"), TestJvms.freePort());
                 ServerProcess node = start(
                         "node", Release.ofNode(work.resolve("cluster/tier"), redis.port(), TestJvms.freePort()))) {
+            // A node listens before it has taken its shards over.
+            Awaitility.await("all shards are served")
+                    .atMost(Duration.ofSeconds(60))
+                    .until(() -> {
+                        Api.Answer list = node.api().get("/v1/streams");
+                        return list.status() == 200 && list.json().getBoolean("complete", true);
+                    });
             assertGoesOn(recorded.getJsonObject("cluster"), node.api());
             node.assertCleanLog();
         }
