@@ -31,7 +31,9 @@ final class Doubts {
                 if (owners.isServed(shard)) {
                     doubted.remove(shard);
                 }
-            } else if (owner.epoch() > 0 && members.wentBackWithin(owner.node(), MARKED_MS)) {
+            } else if (owner.epoch() > 0
+                    && !members.isNew(owner.node())
+                    && members.wentBackWithin(owner.node(), MARKED_MS)) {
                 doubted.putIfAbsent(shard, owner.epoch());
             }
         }

@@ -145,6 +145,12 @@ final class Members {
                 || (seen != null && seen.moves && !seen.old && !seen.missing && silentMs(seen) < ASKED_MS);
     }
 
+    /** True if a node's first line has just come, so that it can't be told yet whether the node lives. */
+    boolean isNew(String node) {
+        Seen seen = nodes.get(node);
+        return seen != null && !seen.moves && silentMs(seen) < ASKED_MS;
+    }
+
     /** True if the table has lost lines, and a node hasn't lived for {@code ms} since then. */
     boolean wentBackWithin(String node, long ms) {
         Seen seen = nodes.get(node);

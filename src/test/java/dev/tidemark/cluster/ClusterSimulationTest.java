@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
@@ -15,6 +16,12 @@ class ClusterSimulationTest {
     @Test
     void noShardHasTwoOwnersAndAllAreServedEvenlyWhenFaultsHaveEnded() {
         Simulation.assertNoSeedFails(100, seed -> new ClusterSimulation(seed, Mutant.NONE));
+    }
+
+    /** In this seed a node reconnects late, and finds a shard with a node that it has never seen. */
+    @Test
+    void aNodeThatHasJustJoinedIsNotTakenForASilentOwner() {
+        assertDoesNotThrow(() -> new OlderTableSimulation(17_630, line -> line).run(0));
     }
 
     @Test
