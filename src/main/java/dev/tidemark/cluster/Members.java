@@ -92,8 +92,9 @@ final class Members {
             }
         });
         nodes.forEach((node, seen) -> {
-            // A node closes its line before it removes it.
-            if (!lines.containsKey(node) && !seen.missing && seen.line.accepting() && !isDead(node)) {
+            // A node closes its line before it removes it. A line that we never saw change may be
+            // that of a long dead node, which others remove.
+            if (!lines.containsKey(node) && seen.moves && !seen.missing && seen.line.accepting() && !isDead(node)) {
                 seen.missing = true;
                 wentBackMs = watchedMs;
             }

@@ -1,0 +1,32 @@
+package dev.tidemark.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class MembersTest {
+    private final Members members = new Members("me", 2_500);
+
+    private static String line(int beat) {
+        return beat + " http://127.0.0.1:1 accepting - - - -";
+    }
+
+    @Test
+    void aLivingNodesLineThatVanishesShowsAnOlderRedis() {
+        members.heard(Map.of("owner", line(1), "other", line(7)), 0);
+        members.heard(Map.of("owner", line(2), "other", line(8)), 250);
+        members.heard(Map.of("owner", line(2)), 500);
+        assertTrue(members.wentBackWithin("owner", 5_000));
+    }
+
+    /** Others remove the line of a node that died a minute ago. A node that has just joined doesn't know of that death. */
+    @Test
+    void aLineThatNeverChangedMayVanish() {
+        members.heard(Map.of("owner", line(1), "other", line(7)), 0);
+        members.heard(Map.of("owner", line(2), "other", line(7)), 250);
+        members.heard(Map.of("owner", line(2)), 500);
+        assertFalse(members.wentBackWithin("owner", 5_000));
+    }
+}
