@@ -79,8 +79,7 @@ public final class Backup {
             StreamRecord record =
                     known.record == null ? null : RecordText.parse(StreamObjects.text(store, known.record));
             if (record != null && !record.deleted()) {
-                StreamRecord tombstone = record.tombstone();
-                add(known, new StreamObjects(folder), RecordText.file(tombstone));
+                add(known, new StreamObjects(folder), RecordText.file(record.tombstone()));
             }
         }
     }

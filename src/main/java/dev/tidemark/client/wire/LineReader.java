@@ -17,6 +17,7 @@ public final class LineReader {
     private int scanned;
     private boolean ended;
     private long number;
+    private long bytesRead;
 
     /** @param lineBytesMax greatest length of a line; a longer one is an {@link IOException} */
     public LineReader(InputStream in, int lineBytesMax) {
@@ -46,6 +47,11 @@ public final class LineReader {
     /** Number of the line that {@link #next} gave last, from 1. */
     public long number() {
         return number;
+    }
+
+    /** Bytes taken from the stream so far. */
+    public long bytesRead() {
+        return bytesRead;
     }
 
     /** True if {@link #next} can answer without waiting for a sender that has paused. */
@@ -87,6 +93,7 @@ public final class LineReader {
             ended = true;
         } else {
             to += count;
+            bytesRead += count;
         }
     }
 }
