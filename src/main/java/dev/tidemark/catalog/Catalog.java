@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
@@ -12,6 +13,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Turns;
 import io.vertx.core.Future;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
@@ -81,6 +83,34 @@ public final class Catalog {
      * @throws Problem if there can't be such a stream now
      */
     public CatalogEntry draft(StreamName name, Map<Setting, ?> wanted, @Nullable Adoption adoption) {
+        CatalogEntry draft = draft(name, wanted, adoption, null);
+        if (draft.settings.spread() > 1) {
+            throw Problem.badParameter(
+                    Setting.SPREAD.key(),
+                    "spread needs a cluster, and this is a single server; stripes use several of its processors");
+        }
+        return draft;
+    }
+
+    /** The same for the head of a spread stream. */
+    public CatalogEntry draftHead(StreamName name, Map<Setting, ?> wanted) {
+        // Members have one stripe, whatever streams.defaults says. The window is fixed, so that all members have the
+        // same.
+        Map<Setting, @Nullable Object> own = new EnumMap<>(Setting.class);
+        own.putAll(wanted);
+        own.putIfAbsent(Setting.STRIPES, 1L);
+        own.putIfAbsent(Setting.ACCEPTANCE_WINDOW, rules.defaultWindowMs());
+        return draft(name, own, null, Membership.NEW_HEAD);
+    }
+
+    /** The same for another member, with the head's generation and choices. */
+    public CatalogEntry draftMember(StreamRecord head, int index) {
+        Membership member = new Membership(index, Membership.State.LIVE);
+        return found(new StreamRecord(head.id(), head.settings(), head.createdMs(), false, null, 0, null, member));
+    }
+
+    private CatalogEntry draft(
+            StreamName name, Map<Setting, ?> wanted, @Nullable Adoption adoption, @Nullable Membership membership) {
         name.checkNew();
         String clockTrouble = clock.trouble();
         if (!clockTrouble.isEmpty()) {
@@ -89,7 +119,8 @@ public final class Catalog {
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.merge(id, Map.of(), wanted);
         return new CatalogEntry(
-                new StreamRecord(id, chosen, clock.wallMs(), false, adoption), rules.checked(id, chosen));
+                new StreamRecord(id, chosen, clock.wallMs(), false, adoption, 0, null, membership),
+                rules.checked(id, chosen));
     }
 
     public Future<Void> create(CatalogEntry draft) {

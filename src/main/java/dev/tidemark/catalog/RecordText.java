@@ -6,12 +6,14 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * file         {"format":1,"name":"quakes","generation":"04Kq…","created":1764440000123,"deleted":false,…}
  * description  {"generation":"04Kq…","created":1764440000123,"stripes":1,…}
- * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},"revision":3
+ * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
+ *              "member":{"index":0,"state":"live"},"revision":3
  * </pre>
  *
  * An attribute that is null or 0 is left out.
@@ -95,6 +98,16 @@ public final class RecordText {
                             "lost_through",
                             ends.lostThrough().entryId()));
         }
+        Membership member = record.membership();
+        if (member != null) {
+            json.put(
+                    "member",
+                    JsonObject.of(
+                            "index",
+                            member.index(),
+                            "state",
+                            member.state().name().toLowerCase(Locale.ROOT)));
+        }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
 
@@ -105,6 +118,7 @@ public final class RecordText {
         }
         JsonObject adopt = json.getJsonObject("adopt");
         JsonObject ends = json.getJsonObject("key_ends");
+        JsonObject member = json.getJsonObject("member");
         return new StreamRecord(
                 new StreamId(new StreamName(name), generation),
                 settings,
@@ -112,7 +126,14 @@ public final class RecordText {
                 json.getBoolean("deleted", false),
                 adopt == null ? null : adoption(adopt),
                 json.getLong("revision", 0L),
-                ends == null ? null : keyEnds(ends));
+                ends == null ? null : keyEnds(ends),
+                member == null ? null : membership(member));
+    }
+
+    private static Membership membership(JsonObject json) {
+        return new Membership(
+                json.getInteger("index", 0),
+                Membership.State.valueOf(json.getString("state", "").toUpperCase(Locale.ROOT)));
     }
 
     private static Map<Setting, Object> settings(JsonObject json) {

@@ -30,6 +30,10 @@ final class SettingRules {
         adopted = defaults.with(ADOPTED);
     }
 
+    long defaultWindowMs() {
+        return managed.acceptanceWindowMs();
+    }
+
     StreamSettings defaults(StreamId stream) {
         return stream.generation().isAdopted() ? adopted : managed;
     }
@@ -43,18 +47,19 @@ final class SettingRules {
         Map<Setting, Object> merged = new EnumMap<>(Setting.class);
         merged.putAll(chosen);
         changes.forEach((setting, value) -> merged.compute(setting, (same, old) -> value));
-        for (Setting setting : Setting.values()) {
+        for (Setting setting : Setting.common()) {
             if (setting.fixedAtCreation()) {
                 merged.putIfAbsent(setting, defaults(stream).value(setting));
             }
         }
+        merged.remove(Setting.SPREAD, 1L);
         return merged;
     }
 
     /** @throws Problem if the stream can't have these settings */
     StreamSettings checked(StreamId stream, Map<Setting, Object> chosen) {
         if (stream.generation().isAdopted()) {
-            for (Setting setting : List.of(Setting.STRIPES, Setting.ACCEPTANCE_WINDOW, Setting.LATE)) {
+            for (Setting setting : List.of(Setting.STRIPES, Setting.SPREAD, Setting.ACCEPTANCE_WINDOW, Setting.LATE)) {
                 if (!chosen.getOrDefault(setting, setting.defaultValue()).equals(setting.defaultValue())) {
                     throw Problem.badParameter(
                             setting.key(),

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import java.util.EnumMap;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param adoption where an adopted stream comes from; null for a managed one, and for the past of an adopted one
  * @param revision number of changes since the creation, which tells the newer one of two copies
  * @param keyEnds the ends of an adopted stream that its events don't show; null if there are none
+ * @param membership its place in a spread stream; null for other streams
  */
 public record StreamRecord(
         StreamId id,
@@ -34,7 +36,8 @@ public record StreamRecord(
         boolean deleted,
         @Nullable Adoption adoption,
         long revision,
-        @Nullable KeyEnds keyEnds) {
+        @Nullable KeyEnds keyEnds,
+        @Nullable Membership membership) {
     public StreamRecord {
         settings = Map.copyOf(settings);
     }
@@ -51,7 +54,7 @@ public record StreamRecord(
     /** A record that was never changed. */
     public StreamRecord(
             StreamId id, Map<Setting, ?> settings, long createdMs, boolean deleted, @Nullable Adoption adoption) {
-        this(id, settings, createdMs, deleted, adoption, 0, null);
+        this(id, settings, createdMs, deleted, adoption, 0, null, null);
     }
 
     /** The record of a managed stream. */
@@ -61,7 +64,7 @@ public record StreamRecord(
 
     /** The next revision, with other choices. */
     StreamRecord with(Map<Setting, ?> chosen, @Nullable Adoption from) {
-        return new StreamRecord(id, chosen, createdMs, deleted, from, revision + 1, keyEnds);
+        return new StreamRecord(id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership);
     }
 
     /** The next revision, with other ends; this one if they are the same. The end of a loss never goes back. */
@@ -69,17 +72,26 @@ public record StreamRecord(
         KeyEnds ends = new KeyEnds(began, Position.max(lostThrough, lostThrough()));
         return ends.equals(keyEnds)
                 ? this
-                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, ends);
+                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, ends, membership);
+    }
+
+    /** The next revision of a spread stream's head, in another state; this one if it has that state. */
+    public StreamRecord in(Membership.State state) {
+        Membership next = new Membership(0, state);
+        return next.equals(membership)
+                ? this
+                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, next);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
     StreamRecord past(StreamName name) {
-        return new StreamRecord(new StreamId(name, id.generation()), settings, createdMs, false, null, 0, keyEnds);
+        return new StreamRecord(
+                new StreamId(name, id.generation()), settings, createdMs, false, null, 0, keyEnds, null);
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
     StreamRecord renewed(Generation next, long nowMs) {
-        return new StreamRecord(new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null);
+        return new StreamRecord(new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null);
     }
 
     /** The record that takes this one's place when the stream is deleted. */

@@ -10,13 +10,13 @@ import java.util.Map;
  */
 public final class StoredFormat {
     /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
-    private static final Map<Setting, Integer> NEWER_SETTINGS = Map.of();
+    private static final Map<Setting, Integer> NEWER_SETTINGS = Map.of(Setting.SPREAD, 2);
 
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return 1;
+        return 2;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -1,13 +1,14 @@
 package dev.tidemark.http;
 
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.remote.Shards;
 import org.jspecify.annotations.Nullable;
 
 /** The places of a cluster's shards, as a node knows them. Any thread. */
 public interface ShardMap {
-    /** The shard of a stream. This rule is part of the stored data: all versions must agree on it. */
+    /** See {@link Shards#home}. */
     static int shardOf(StreamName stream, int shards) {
-        return Math.floorMod(stream.value().hashCode(), shards);
+        return Shards.home(stream, shards);
     }
 
     int shards();

@@ -24,6 +24,7 @@ import java.util.List;
  * @param overRetained number of entries that retention wants gone but that aren't folded yet
  * @param losses lost parts that are known without reading: with whole files of the archive, or found by the last start
  * @param generation the stream's incarnation
+ * @param missingMembers the members of a spread stream that didn't answer, and so count in no figure here
  */
 public record Seam(
         Position earliest,
@@ -41,7 +42,8 @@ public record Seam(
         LastFold lastFold,
         long overRetained,
         List<Gap> losses,
-        Generation generation) {
+        Generation generation,
+        List<Integer> missingMembers) {
     /**
      * Outcome of the last fold.
      *

@@ -181,6 +181,23 @@ public final class StreamReads implements Reads, Audits.Port {
                         : source.open().compose(opened -> seams.read(source)));
     }
 
+    /** Opens a stream if that is possible, and tells where it stands. */
+    public Future<StreamState> state(StreamName name) {
+        return with(
+                name,
+                source -> source.open().map(opened -> {
+                    // Every event that the seam's frontier has passed is at or below the arrival.
+                    Seam seam = seams.of(source);
+                    StreamSnapshot snapshot = source.snapshot();
+                    return new StreamState(
+                            seam,
+                            snapshot.isOpen() ? snapshot.stripes().get(0).arrivedThrough() : seam.tail(),
+                            source.prunedThrough(),
+                            opened && isUpToDate(source.stream()),
+                            source.stream().liveLogReachable());
+                }));
+    }
+
     @Override
     public Future<StreamAudit> audit(StreamName name) {
         return with(

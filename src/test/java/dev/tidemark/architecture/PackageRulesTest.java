@@ -127,13 +127,24 @@ class PackageRulesTest {
     static final ArchRule READ = mayUse("read", "stream", "livelog", "archive", "tier");
 
     @ArchTest
+    static final ArchRule REMOTE = mayUse("remote", "stream", "read");
+
+    @ArchTest
+    static final ArchRule RELAY = mayUse("relay", "read", "remote");
+
+    @ArchTest
+    static final ArchRule SPREAD =
+            mayUse("spread", "catalog", "stream", "keeper", "ingest", "retention", "read", "remote", "relay");
+
+    @ArchTest
     static final ArchRule ACCESS = mayUse("access");
 
     @ArchTest
     static final ArchRule EDGE = mayUse("edge");
 
     @ArchTest
-    static final ArchRule HTTP = mayUse("http", "edge", "access", "ingest", "read", "retention");
+    static final ArchRule HTTP =
+            mayUse("http", "edge", "access", "ingest", "read", "retention", "remote", "relay", "spread");
 
     @ArchTest
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");
@@ -152,6 +163,8 @@ class PackageRulesTest {
             "fold",
             "retention",
             "read",
+            "remote",
+            "spread",
             "http");
 
     @ArchTest
@@ -166,7 +179,11 @@ class PackageRulesTest {
             "http",
             "ingest",
             "read",
-            "retention");
+            "retention",
+            "stream",
+            "remote",
+            "relay",
+            "spread");
 
     @ArchTest
     static final ArchRule CLI = mayUse("cli", "server", "client", "access", "tier");

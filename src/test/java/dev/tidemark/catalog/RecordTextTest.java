@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import java.io.IOException;
 import java.util.EnumMap;
@@ -35,6 +36,9 @@ class RecordTextTest {
                 // The setting stays as it is.
             }
         }
+        // Stripes and spread contradict each other.
+        settings.computeIfPresent(
+                Setting.SPREAD, (spread, k) -> settings.get(Setting.STRIPES).equals(1L) ? k : null);
         Adoption adoption = new Adoption(
                 "shop", "a \"key\" é", random.nextBoolean(), random.nextBoolean(), List.of("g"), random.nextInt(3));
         StreamRecord.KeyEnds ends =
@@ -46,7 +50,12 @@ class RecordTextTest {
                 false,
                 random.nextBoolean() ? adoption : null,
                 random.nextInt(3),
-                random.nextBoolean() ? ends : null);
+                random.nextBoolean() ? ends : null,
+                random.nextBoolean()
+                        ? new Membership(
+                                random.nextInt(64),
+                                List.of(Membership.State.values()).get(random.nextInt(3)))
+                        : null);
     }
 
     /** A cluster's next owner may have nothing but the description. */

@@ -159,7 +159,8 @@ final class FakeReads implements Reads {
                 new Seam.LastFold("none", 0, ""),
                 0,
                 List.of(),
-                stream.id.generation());
+                stream.id.generation(),
+                List.of());
     }
 
     @Override

@@ -9,8 +9,20 @@ import java.util.Optional;
  * @param to last position that may be missing (inclusive)
  * @param reason cause of the gap
  * @param events number of missing events; 0 if it isn't known exactly
+ * @param member the member of a spread stream whose events are missing; {@link #NO_MEMBER} in other streams
  */
-public record Gap(Position from, Position to, Reason reason, long events) {
+public record Gap(Position from, Position to, Reason reason, long events, int member) {
+    public static final int NO_MEMBER = -1;
+
+    public Gap(Position from, Position to, Reason reason, long events) {
+        this(from, to, reason, events, NO_MEMBER);
+    }
+
+    /** The same gap, as one of a member. */
+    public Gap of(int ofMember) {
+        return new Gap(from, to, reason, events, ofMember);
+    }
+
     /** A gap of an unknown number of events. */
     public Gap(Position from, Position to, Reason reason) {
         this(from, to, reason, 0);
@@ -34,7 +46,7 @@ public record Gap(Position from, Position to, Reason reason, long events) {
         if (!end.isAfter(start)) {
             return Optional.empty();
         }
-        return Optional.of(start.equals(from) && end.equals(to) ? this : new Gap(start, end, reason));
+        return Optional.of(start.equals(from) && end.equals(to) ? this : new Gap(start, end, reason, 0, member));
     }
 
     /** This gap joined with another one, whose events are others. */

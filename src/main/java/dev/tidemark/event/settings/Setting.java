@@ -24,7 +24,8 @@ public enum Setting {
     FUTURE_TOLERANCE("future_tolerance", Form.DURATION, 600_000, 0, Setting.CENTURY_MS, false),
     TAIL_CAPACITY("tail_capacity", Form.COUNT, 65_536, 1, 10_000_000, false),
     STRIPES("stripes", Form.COUNT, 1, 1, Setting.STRIPES_MAX, false),
-    ROLL("roll", "daily", "hourly");
+    ROLL("roll", "daily", "hourly"),
+    SPREAD("spread", Form.COUNT, 1, 1, Setting.STRIPES_MAX, false);
 
     /** Forms of a value. Another form, such as free text, needs a case in {@link #read} and {@link #format}. */
     public enum Form {
@@ -97,7 +98,12 @@ public enum Setting {
 
     /** True if the setting can only be chosen when the stream is created. */
     public boolean fixedAtCreation() {
-        return this == STRIPES || this == ROLL;
+        return this == STRIPES || this == ROLL || this == SPREAD;
+    }
+
+    /** The settings that every stream has, and that {@code streams.defaults} can set. Only a spread stream has {@link #SPREAD}. */
+    public static List<Setting> common() {
+        return Stream.of(values()).filter(setting -> setting != SPREAD).toList();
     }
 
     /**

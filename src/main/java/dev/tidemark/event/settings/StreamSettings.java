@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Problem;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -34,6 +35,11 @@ public record StreamSettings(Map<Setting, Object> values) {
         if (liveMs < reachMs) {
             throw new IllegalArgumentException("live_max_age is " + Setting.LIVE_MAX_AGE.format(liveMs)
                     + "; it can't be below chunk_duration + acceptance_window = " + Units.formatDuration(reachMs));
+        }
+        if (number(values, Setting.SPREAD) > 1 && number(values, Setting.STRIPES) > 1) {
+            throw new IllegalArgumentException(
+                    "spread and stripes don't go together: each member of a spread stream is one"
+                            + " stripe; set stripes to 1");
         }
         if (archiveMs < liveMs) {
             throw new IllegalArgumentException("archive_max_age is " + Setting.ARCHIVE_MAX_AGE.format(archiveMs)
@@ -88,9 +94,10 @@ public record StreamSettings(Map<Setting, Object> values) {
      */
     public void checkChange(StreamSettings next) {
         for (Setting setting : Setting.values()) {
-            if (setting.fixedAtCreation() && !value(setting).equals(next.value(setting))) {
+            boolean fixed = setting.fixedAtCreation() || (setting == Setting.ACCEPTANCE_WINDOW && spread() > 1);
+            if (fixed && !value(setting).equals(next.value(setting))) {
                 throw new Problem(
-                                Problem.Kind.CONFLICT,
+                                spread() > 1 || next.spread() > 1 ? Problem.Kind.BAD_REQUEST : Problem.Kind.CONFLICT,
                                 setting.key() + " is " + setting.format(value(setting))
                                         + " and can't be changed after the stream was created")
                         .with("parameter", setting.key());
@@ -111,16 +118,24 @@ public record StreamSettings(Map<Setting, Object> values) {
         return (Long) Objects.requireNonNull(values.get(setting), setting.key());
     }
 
+    /** A member's part of a limit of its spread stream. */
+    private long share(Setting setting) {
+        long limit = number(setting);
+        return limit == Units.NONE ? limit : (limit + spread() - 1) / spread();
+    }
+
+    /** In a spread stream, the limit of each member. */
     public long liveMaxEvents() {
-        return number(Setting.LIVE_MAX_EVENTS);
+        return share(Setting.LIVE_MAX_EVENTS);
     }
 
     public long liveMaxAgeMs() {
         return number(Setting.LIVE_MAX_AGE);
     }
 
+    /** In a spread stream, the limit of each member. */
     public long liveMaxBytes() {
-        return number(Setting.LIVE_MAX_BYTES);
+        return share(Setting.LIVE_MAX_BYTES);
     }
 
     public long archiveMaxAgeMs() {
@@ -176,6 +191,11 @@ public record StreamSettings(Map<Setting, Object> values) {
         return (int) number(Setting.STRIPES);
     }
 
+    /** Number of the stream's members; 1 for an ordinary stream. */
+    public int spread() {
+        return (int) number(Setting.SPREAD);
+    }
+
     public Roll roll() {
         return value(Setting.ROLL).equals("hourly") ? Roll.HOURLY : Roll.DAILY;
     }
@@ -183,7 +203,7 @@ public record StreamSettings(Map<Setting, Object> values) {
     /** All settings as users write them, in the order of {@link Setting}. */
     public Map<String, Object> written() {
         Map<String, Object> written = new LinkedHashMap<>();
-        for (Setting setting : Setting.values()) {
+        for (Setting setting : spread() > 1 ? List.of(Setting.values()) : Setting.common()) {
             written.put(setting.key(), setting.format(value(setting)));
         }
         return written;

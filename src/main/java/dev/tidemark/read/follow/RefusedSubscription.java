@@ -56,7 +56,8 @@ public final class RefusedSubscription implements Subscription {
                 new Seam.LastFold("none", 0, ""),
                 0,
                 List.of(),
-                NONE);
+                NONE,
+                List.of());
     }
 
     @Override

@@ -88,7 +88,8 @@ public final class SeamRead {
                 new Seam.LastFold(status.outcome(), status.outcomeMs(), status.reason()),
                 status.overRetained(),
                 losses(source),
-                source.stream().id().generation());
+                source.stream().id().generation(),
+                List.of());
     }
 
     private static List<Gap> losses(StreamSource source) {

@@ -277,7 +277,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<Path> TEST_CLOCK_FILE = key("test.clock_file", ValueForm.path(), "none");
 
     static {
-        for (Setting setting : Setting.values()) {
+        for (Setting setting : Setting.common()) {
             String written = String.valueOf(setting.format(setting.defaultValue()));
             STREAM_DEFAULTS.put(setting, key("streams.defaults." + setting.key(), setting::read, written));
         }

@@ -155,7 +155,7 @@ public final class ConfigurationLoader {
 
     private StreamSettings buildStreamDefaults() {
         Map<Setting, Object> values = new EnumMap<>(Setting.class);
-        for (Setting setting : Setting.values()) {
+        for (Setting setting : Setting.common()) {
             values.put(setting, value(ConfigurationKey.streamDefault(setting)));
         }
         try {

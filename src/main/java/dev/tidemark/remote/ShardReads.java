@@ -1,0 +1,66 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamState;
+import dev.tidemark.read.SubscribeRequest;
+import io.vertx.core.Future;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads that a shard does for any node. The shard remembers nothing between two calls, so a reader goes on at the next owner. A member of
+ * a spread stream is read like an ordinary stream. A call with a {@link StreamId} fails with "not found" if the name has another generation.
+ */
+public interface ShardReads {
+    /** Opens a stream, and tells where it stands. */
+    Future<StreamState> state(StreamId stream);
+
+    /**
+     * The first page of a read.
+     *
+     * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait
+     */
+    Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs);
+
+    /** Finds where a subscription begins. */
+    Future<Start> start(StreamName name, SubscribeRequest request);
+
+    /** See {@link dev.tidemark.read.Reads#event}. */
+    Future<Event> event(StreamName name, String id);
+
+    /** See {@link dev.tidemark.read.Reads#length}. */
+    Future<Long> length(StreamName name);
+
+    /** See {@link dev.tidemark.read.Reads#audit}. */
+    Future<StreamAudit> audit(StreamName name);
+
+    /** @param before the stream's state just before the page was read */
+    record Page(ReadPage page, StreamState before) {}
+
+    /**
+     * The beginning of a subscription.
+     *
+     * @param cursor the place after {@code first}
+     * @param fromEarliest true to begin at the earliest event, wherever that is by then
+     * @param gap to announce before all events; null if there is none
+     * @param first to give before the events behind the cursor
+     * @param parts number of the stream's stripes or members
+     */
+    record Start(
+            StreamId stream,
+            Cursor cursor,
+            boolean fromEarliest,
+            @Nullable Gap gap,
+            List<Slice> first,
+            Seam seam,
+            int parts) {}
+}

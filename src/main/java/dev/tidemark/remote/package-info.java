@@ -1,0 +1,7 @@
+/** Calls to a shard, on whichever node of the cluster it is. */
+@NullMarked
+@CheckReturnValue
+package dev.tidemark.remote;
+
+import com.google.errorprone.annotations.CheckReturnValue;
+import org.jspecify.annotations.NullMarked;
