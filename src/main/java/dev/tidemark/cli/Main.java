@@ -106,6 +106,7 @@ public final class Main {
         commands.put("restore", () -> command(new RestoreCommand(terminal)));
         commands.put("export", () -> command(new ExportCommand(terminal)));
         commands.put("import", () -> command(new ImportCommand(terminal)));
+        commands.put("cluster", () -> group(new ClusterCommand(terminal), ClusterCommand.SUBCOMMANDS));
         commands.put("token", () -> group(new TokenCommand(terminal), TokenCommand.SUBCOMMANDS));
         return commands;
     }

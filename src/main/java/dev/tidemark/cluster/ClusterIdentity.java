@@ -1,7 +1,9 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.cluster.init.InitNote;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.TierContents;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -9,6 +11,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with another number of shards no
@@ -18,10 +21,14 @@ import java.util.UUID;
  */
 public final class ClusterIdentity {
     private static final String FOLDER = "cluster/";
+    private static final int READS_MAX = 3;
 
     private final ObjectStore store;
     private final Map<String, Claim> claims = new HashMap<>();
     private final Claim node;
+
+    /** True if the tier is the copy of a single server's, and still says so. */
+    private final boolean hasNote;
 
     /** The cluster's id; empty if the node begins anew. */
     private final String id;
@@ -45,17 +52,8 @@ public final class ClusterIdentity {
     public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
         this.store = store;
         this.node = node;
-        for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
-            JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
-                    .toJsonObject();
-            claims.put(
-                    object.name(),
-                    new Claim(
-                            json.getString("id"),
-                            json.getString("name"),
-                            json.getInteger("shards"),
-                            json.getString("redis")));
-        }
+        InitNote note = readAgainIfChanged();
+        hasNote = note != null;
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
                 .map(Claim::id)
@@ -66,6 +64,47 @@ public final class ClusterIdentity {
                     + "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted");
         }
         claims.values().forEach(claim -> check(claim, moves));
+        if (claims.isEmpty() && note != null) {
+            note.admit(node.name, node.shards);
+        } else if (claims.isEmpty() && !TierContents.claims(store).isEmpty()) {
+            throw new IllegalStateException("this is the tier of a single server, whose streams a cluster wouldn't see;"
+                    + " give the cluster a tier.url of its own, and copy them with `tidemark cluster init --from`");
+        }
+    }
+
+    /** Another node may remove the note between our listing and our reading. */
+    private @Nullable InitNote readAgainIfChanged() throws IOException {
+        for (int reads = 1; ; reads++) {
+            try {
+                return read();
+            } catch (IOException e) {
+                if (reads == READS_MAX) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Reads the claims, and gives the note of a copy; null if there is none. */
+    private @Nullable InitNote read() throws IOException {
+        InitNote note = null;
+        claims.clear();
+        for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
+            if (object.name().equals(InitNote.NAME)) {
+                note = InitNote.read(store, object);
+            } else {
+                JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
+                        .toJsonObject();
+                claims.put(
+                        object.name(),
+                        new Claim(
+                                json.getString("id"),
+                                json.getString("name"),
+                                json.getInteger("shards"),
+                                json.getString("redis")));
+            }
+        }
+        return note;
     }
 
     private void check(Claim claim, boolean moves) {
@@ -91,6 +130,9 @@ public final class ClusterIdentity {
             for (String old : claims.keySet()) {
                 store.delete(old);
             }
+        }
+        if (hasNote) {
+            store.delete(InitNote.NAME);
         }
         return ours;
     }

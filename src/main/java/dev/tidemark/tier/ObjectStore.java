@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,6 +42,25 @@ public interface ObjectStore {
             put(name, scratch);
         } finally {
             Files.delete(scratch);
+        }
+    }
+
+    /**
+     * Stores an object of another store, or of this one.
+     *
+     * @param scratch a file that may be written and removed, if the bytes must pass this machine
+     */
+    default void copy(ObjectStore from, Stored object, String name, Path scratch) throws IOException {
+        int partBytes = 8 << 20;
+        try {
+            try (OutputStream out = Files.newOutputStream(scratch)) {
+                for (long at = 0; at < object.bytes(); at += partBytes) {
+                    out.write(from.get(object.name(), at, (int) Math.min(partBytes, object.bytes() - at)));
+                }
+            }
+            put(name, scratch);
+        } finally {
+            Files.deleteIfExists(scratch);
         }
     }
 

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -113,6 +114,16 @@ public final class Restore {
     /** True if the streams that were written are exactly those of a server that left a mark, and all are whole. */
     public boolean hasAllOf(StopMark mark) {
         return ends.size() == written.size() && mark.isOf(ends);
+    }
+
+    /** The watermark of each stream that was written without damage. */
+    public Map<StreamRecord, Position> watermarks() {
+        return written.stream()
+                .map(Backed::record)
+                .filter(record -> ends.containsKey(record.id()))
+                .collect(Collectors.toMap(
+                        record -> record,
+                        record -> Objects.requireNonNull(ends.get(record.id())).watermark()));
     }
 
     /**

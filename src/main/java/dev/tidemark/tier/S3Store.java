@@ -149,6 +149,28 @@ final class S3Store implements ObjectStore {
                         RequestBody.fromFile(content)));
     }
 
+    /** Within one service, the bytes stay there. If the service refuses that, they pass this machine. */
+    @Override
+    public void copy(ObjectStore from, Stored object, String name, Path scratch) throws IOException {
+        if (!(from instanceof S3Store other && url.hasServiceOf(other.url) && copiedInside(other.url, object, name))) {
+            ObjectStore.super.copy(from, object, name, scratch);
+        }
+    }
+
+    private boolean copiedInside(StoreUrl from, Stored object, String name) throws IOException {
+        try {
+            var unused = call(
+                    "copy to " + name,
+                    client -> client.copyObject(copy -> copy.sourceBucket(from.bucket())
+                            .sourceKey(from.prefix() + object.name())
+                            .destinationBucket(url.bucket())
+                            .destinationKey(url.prefix() + name)));
+            return true;
+        } catch (Refused e) {
+            return false;
+        }
+    }
+
     @Override
     public byte[] get(String name, long from, int length) throws IOException {
         if (length == 0) {

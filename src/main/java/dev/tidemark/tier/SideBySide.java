@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Does the same work for many streams, several at a time, because most of that time is spent waiting for the store. */
-final class SideBySide {
+public final class SideBySide {
     /** Number of requests under way. At 30 ms each, that makes 2,000 a second; S3 allows 3,500 writes below one prefix. */
     static final int THREADS = 64;
 
@@ -23,12 +23,12 @@ final class SideBySide {
     private SideBySide() {}
 
     /** The work for one element. Any thread. */
-    interface Work<T, R> {
+    public interface Work<T, R> {
         R on(T element) throws IOException;
     }
 
     /** The same as below, for small elements. */
-    static <T, R> void run(Collection<T> elements, Work<T, R> work, Consumer<R> results) throws IOException {
+    public static <T, R> void run(Collection<T> elements, Work<T, R> work, Consumer<R> results) throws IOException {
         run(elements, element -> false, work, results);
     }
 
@@ -36,7 +36,7 @@ final class SideBySide {
      * Hands the results to {@code results}, in order and on the caller's thread. After a failure no more work begins. Nothing runs any more
      * when this returns or throws.
      */
-    static <T, R> void run(Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)
+    public static <T, R> void run(Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)
             throws IOException {
         if (elements.size() <= 1) {
             for (T only : elements) {

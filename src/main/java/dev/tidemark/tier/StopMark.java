@@ -46,7 +46,8 @@ public record StopMark(String ends, String reservation) {
         return stream.generation().isAdopted() ? 0 : count.lost();
     }
 
-    String format() {
+    /** The content of the claim. */
+    public String format() {
         return new JsonObject()
                         .put("ends", ends)
                         .put("reservation", reservation)

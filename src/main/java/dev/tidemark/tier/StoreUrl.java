@@ -11,6 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -102,6 +103,46 @@ public record StoreUrl(
         int options = url.indexOf('?');
         String store = options < 0 ? url : url.substring(0, options);
         return store.replaceAll("/+$", "") + "/" + folder + url.substring(store.length());
+    }
+
+    /** The address in one spelling, whatever the order of its options and the slashes at its end. */
+    public String normalized() {
+        if (directory != null) {
+            return directory.normalize().toUri().toString().replaceAll("(?<=[^/])/$", "");
+        }
+        String options = (region == null ? "" : "&region=" + region)
+                + (endpoint == null ? "" : "&endpoint=" + service())
+                + (pathStyle ? "&path_style=true" : "");
+        return written.replaceFirst("/*(\\?.*)?$", "") + options.replaceFirst("&", "?");
+    }
+
+    private String service() {
+        return Objects.toString(endpoint, "").replaceFirst("/$", "");
+    }
+
+    /** True if both are buckets of one service. */
+    boolean hasServiceOf(StoreUrl other) {
+        return directory == null && other.directory == null && service().equals(other.service());
+    }
+
+    /** True if two stores are the same, or if one lies in the other. Follows symbolic links, and so blocks. */
+    public boolean overlaps(StoreUrl other) throws IOException {
+        if (directory != null && other.directory != null) {
+            Path one = real(directory);
+            Path two = real(other.directory);
+            return one.startsWith(two) || two.startsWith(one);
+        }
+        return hasServiceOf(other)
+                && bucket.equals(other.bucket)
+                && (prefix.startsWith(other.prefix) || other.prefix.startsWith(prefix));
+    }
+
+    /** The real path of a directory that may not be there yet. */
+    private static Path real(Path path) throws IOException {
+        Path parent = path.getParent();
+        return parent == null || Files.exists(path)
+                ? path.toRealPath()
+                : real(parent).resolve(path.getFileName()).normalize();
     }
 
     /** The store. Nothing is asked yet. */

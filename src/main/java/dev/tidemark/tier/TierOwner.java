@@ -113,11 +113,11 @@ public final class TierOwner {
                 .toList();
     }
 
-    private static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
+    static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
         return FormatMark.checked(store.list(OWNERS));
     }
 
-    private static String last(List<ObjectStore.Stored> claims) {
+    static String last(List<ObjectStore.Stored> claims) {
         return claims.isEmpty() ? "" : claims.get(claims.size() - 1).name();
     }
 
@@ -144,11 +144,16 @@ public final class TierOwner {
         store.putText(after(name, server(STOPPED)), mark.format(), data.resolve("owner.part"));
     }
 
-    /** The mark in the claim that {@link #newest} has found; null if there is none, or if the restored archives aren't those of the mark. */
-    public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
-        StopMark mark = last(claims).endsWith(STOPPED)
+    /** The mark in the last one of some claims; null if there is none. */
+    static @Nullable StopMark markIn(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
+        return last(claims).endsWith(STOPPED)
                 ? StopMark.parse(StreamObjects.text(store, claims.get(claims.size() - 1)))
                 : null;
+    }
+
+    /** The mark in the claim that {@link #newest} has found; null if there is none, or if the restored archives aren't those of the mark. */
+    public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
+        StopMark mark = markIn(store, claims);
         if (mark == null || isWhole.test(mark)) {
             return mark;
         }

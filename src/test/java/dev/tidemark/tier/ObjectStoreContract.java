@@ -67,6 +67,20 @@ abstract class ObjectStoreContract {
     }
 
     @Test
+    void objectsAreCopiedWithinAStoreAndFromAnother() throws IOException {
+        ObjectStore store = create();
+        for (ObjectStore from : List.of(store, new MemoryStore())) {
+            byte[] bytes = put(from, "s/a!20b/1.seg", from.equals(store) ? 1_000 : (8 << 20) + 1);
+            store.copy(from, new ObjectStore.Stored("s/a!20b/1.seg", bytes.length), "copy/1", dir.resolve("scratch"));
+            assertEquals(List.of(new ObjectStore.Stored("copy/1", bytes.length)), store.list("copy/"));
+            assertArrayEquals(bytes, store.get("copy/1", 0, bytes.length));
+            assertThrows(
+                    IOException.class,
+                    () -> store.copy(from, new ObjectStore.Stored("nothing", 1), "copy/2", dir.resolve("scratch")));
+        }
+    }
+
+    @Test
     void whatWasDeletedIsGone() throws IOException {
         ObjectStore store = create();
         put(store, "a/b", 5);

@@ -283,6 +283,16 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(requests);
     }
 
+    /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */
+    public Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark) {
+        List<Request> positions = new ArrayList<>();
+        for (int i = 0; i < stripes && watermark.isAfter(Position.ZERO); i++) {
+            positions.add(Scripts.eval(Scripts.FENCE, keys.live(new StripeId(stream, i)))
+                    .arg(watermark.entryId()));
+        }
+        return create(stream, stripes, description).compose(created -> sendAll(positions));
+    }
+
     /** The descriptions of all streams, by name. */
     public Future<Map<String, String>> registered() {
         return fields(keys.streams());

@@ -6,6 +6,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -25,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -38,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis may have lost its data.
  */
 public final class TakeOver {
+    /** Number of streams whose keys are made side by side. */
+    private static final int CREATED_AT_ONCE = 32;
+
     private final Vertx vertx;
     private final ShardOptions options;
     private final long epoch;
@@ -225,6 +230,34 @@ public final class TakeOver {
 
         @Override
         public Future<?> inheritReservation(boolean ofMark) {
+            boolean ofSingleServer = ofMark && owner.result().newestShardEpoch() == 0;
+            return (ofSingleServer ? createLiveLogs() : Future.succeededFuture())
+                    .compose(created -> writeReservation(ofMark));
+        }
+
+        /**
+         * Gives Redis the streams that came from a single server. Only this owner has the mark, and the next one would take a missing key
+         * for a loss. Redis gets a reservation only afterwards, so an end in between is announced as a possible loss.
+         */
+        private Future<?> createLiveLogs() {
+            Map<StreamRecord, Position> watermarks =
+                    Objects.requireNonNull(restore).watermarks();
+            List<StreamRecord> all = List.copyOf(watermarks.keySet());
+            Future<?> done = Future.succeededFuture();
+            for (int from = 0; from < all.size(); from += CREATED_AT_ONCE) {
+                List<StreamRecord> some = all.subList(from, Math.min(all.size(), from + CREATED_AT_ONCE));
+                done = done.compose(before -> Future.join(some.stream()
+                        .map(record -> liveLog.createAt(
+                                record.id(),
+                                record.stripes(),
+                                RecordText.description(record),
+                                Objects.requireNonNull(watermarks.get(record))))
+                        .toList()));
+            }
+            return done;
+        }
+
+        private Future<?> writeReservation(boolean ofMark) {
             return vertx.executeBlocking(() -> {
                 data.reservation().restore(ofMark ? "" : reserved.result());
                 if (ofMark) {

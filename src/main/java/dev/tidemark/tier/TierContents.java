@@ -1,0 +1,108 @@
+package dev.tidemark.tier;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.ObjectStore.Stored;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a tier that count, for somebody who copies it and doesn't own it. Calls block, and change nothing.
+ *
+ * @param claims the claims of the owners, oldest first. They were listed before the streams.
+ * @param streams the streams that a start from this tier would have
+ */
+public record TierContents(List<Stored> claims, List<Held> streams) {
+    /**
+     * A stream in a tier.
+     *
+     * @param objects its newest record, the mark of retention, and the segments that count
+     * @param newest the last one of these segments; null if there is none
+     */
+    public record Held(
+            StreamRecord record,
+            List<Stored> objects,
+            @Nullable Stored newest) {}
+
+    /** @throws IOException also if the tier has a newer format, or if its owner removes an object meanwhile */
+    public static TierContents of(ObjectStore store) throws IOException {
+        List<Stored> claims = claims(store);
+        TierListing listing = TierListing.of(store, false);
+        Map<String, Stored> lastInFolder = new HashMap<>();
+        listing.objects().forEach(object -> lastInFolder.put(StreamObjects.folderOf(object.name()), object));
+        List<Held> streams = new ArrayList<>();
+        for (Restore.Backed stream :
+                new Restore(store, restored -> {}).streams(listing, UnaryOperator.identity(), record -> 0)) {
+            StreamObjects names = StreamObjects.of(stream.record().id());
+            List<Stored> objects = new ArrayList<>();
+            for (String folder : List.of(StreamObjects.folderOf(names.record(0, 0)), names.pruned())) {
+                Stored last = lastInFolder.get(folder);
+                if (last != null) {
+                    objects.add(last);
+                }
+            }
+            SegmentChain segments = stream.segments();
+            segments.parts().forEach(part -> objects.add(part.object()));
+            streams.add(new Held(
+                    stream.record(),
+                    objects,
+                    segments.isEmpty() ? null : segments.last().object()));
+        }
+        return new TierContents(claims, streams);
+    }
+
+    /** The claims of a tier's owners, oldest first. Each start of a server adds one, and so does each clean stop. */
+    public static List<Stored> claims(ObjectStore store) throws IOException {
+        return TierOwner.claims(store);
+    }
+
+    /** True if a store is a cluster's tier, or the folder of one of its shards. */
+    public static boolean isOfCluster(ObjectStore store) throws IOException {
+        return TierOwner.wasAppointed(store)
+                || (claims(store).isEmpty()
+                        && !FormatMark.checked(store.list("cluster/")).isEmpty());
+    }
+
+    /** Name of the claim that counts; empty if no server has used the tier. */
+    public String claim() {
+        return TierOwner.last(claims);
+    }
+
+    /** The mark of the last owner; null if that still runs, or didn't stop cleanly. */
+    public @Nullable StopMark mark(ObjectStore store) throws IOException {
+        return TierOwner.markIn(store, claims);
+    }
+
+    /** The ends of the streams as their newest segments tell them, with as much detail as a {@link StopMark} needs. */
+    public Map<StreamId, ArchiveCount> ends(ObjectStore store) throws IOException {
+        Map<StreamId, ArchiveCount> ends = new HashMap<>();
+        SideBySide.run(
+                streams,
+                stream -> Map.entry(stream.record().id(), end(store, stream.newest())),
+                end -> ends.put(end.getKey(), end.getValue()));
+        return ends;
+    }
+
+    private static ArchiveCount end(ObjectStore store, @Nullable Stored newest) throws IOException {
+        if (newest == null) {
+            return new ArchiveCount(Position.ZERO, Map.of(), 0);
+        }
+        try {
+            Segment segment = Segment.open(store, newest);
+            long lost = ArchiveCopy.lost(segment.end());
+            return new ArchiveCount(segment.through(), Map.of(0, new StripeCount(lost, 0, 0, lost, 0)), 0);
+        } catch (SegmentCodec.Damaged e) {
+            // No mark fits this end.
+            return new ArchiveCount(Position.MAX, Map.of(), 0);
+        }
+    }
+}
