@@ -28,6 +28,13 @@ public final class MemoryPool {
         return nowNs - wantedUntilNs < 0 ? wanted : 0;
     }
 
+    /** A counter for bytes that others than keepers hold. The keepers leave room for these. */
+    public AtomicLong newShare() {
+        AtomicLong share = new AtomicLong();
+        join(share);
+        return share;
+    }
+
     synchronized void join(AtomicLong share) {
         shares = Stream.concat(Arrays.stream(shares), Stream.of(share)).toArray(AtomicLong[]::new);
     }

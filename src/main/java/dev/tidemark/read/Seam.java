@@ -44,6 +44,25 @@ public record Seam(
         List<Gap> losses,
         Generation generation,
         List<Integer> missingMembers) {
+    /** The seam of a stream that wasn't found. Its generation only stands in for one. */
+    public static final Seam UNKNOWN = new Seam(
+            Position.ZERO,
+            Position.ZERO,
+            Position.ZERO,
+            Position.ZERO,
+            Position.ZERO,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            new LastFold("none", 0, ""),
+            0,
+            List.of(),
+            new Generation(1),
+            List.of());
     /**
      * Outcome of the last fold.
      *

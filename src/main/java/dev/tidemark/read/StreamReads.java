@@ -12,6 +12,7 @@ import dev.tidemark.read.audit.StreamVerification;
 import dev.tidemark.read.follow.RefusedSubscription;
 import dev.tidemark.read.follow.StreamFeeds;
 import dev.tidemark.read.follow.StreamSubscription;
+import dev.tidemark.read.follow.SubscriptionStart;
 import dev.tidemark.read.merge.EventRead;
 import dev.tidemark.read.merge.LengthRead;
 import dev.tidemark.read.merge.MergedTail;
@@ -254,6 +255,22 @@ public final class StreamReads implements Reads, Audits.Port {
         StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
         loop.post(subscription::start);
         return subscription;
+    }
+
+    /** Finds where a subscription begins that another node runs, or this node's relay. */
+    public Future<FoundStart> start(StreamName name, SubscribeRequest request) {
+        return with(
+                name,
+                source -> SubscriptionStart.find(source, request, pace)
+                        .map(start -> new FoundStart(
+                                source.stream(),
+                                start.fromEarliest()
+                                        ? source.cursor(source.prunedThrough())
+                                        : start.place().cursor(source.generation()),
+                                start.fromEarliest(),
+                                start.gap(),
+                                start.first(),
+                                seams.of(source))));
     }
 
     private static Subscription refused(Subscriber subscriber, Problem problem, EventLoop loop) {

@@ -37,6 +37,11 @@ public interface Subscriber {
      */
     void closed(Problem problem, Cursor cursor);
 
+    /** Like {@link #closed}, because no node can give the stream for now. Even a client that got no hello should come again. */
+    default void interrupted(Problem problem, Cursor cursor) {
+        closed(problem, cursor);
+    }
+
     /** True if more may be written now. When this becomes true again, the session calls {@link Subscription#drained}. */
     boolean writable();
 }

@@ -1,9 +1,13 @@
 package dev.tidemark.read;
 
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
 
 /** A running subscription, held by its session. Used on the context that subscribed. */
 public interface Subscription {
+    /** The cursor of a subscription that hasn't found its stream. Nobody resumes with this one. */
+    Cursor NOWHERE = new Cursor(Seam.UNKNOWN.generation(), Position.ZERO);
+
     /** Tells that the session can take more. */
     void drained();
 

@@ -1,11 +1,13 @@
 package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.StreamState;
@@ -16,6 +18,7 @@ import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The reads of a shard that is on this node. Any event loop. */
 public final class LocalReads implements ShardReads {
@@ -46,14 +49,48 @@ public final class LocalReads implements ShardReads {
     public Future<Page> page(StreamId id, ReadRequest request, int eventsMax, long bytesMax, long waitMs) {
         Supplier<Future<Page>> read = () -> state(id)
                 .compose(before -> of(id, stream -> reads.scan(id.name(), request))
-                        .compose(scan -> scan.next(eventsMax, bytesMax))
+                        .compose(scan ->
+                                request.descending() ? scan.next(eventsMax, bytesMax) : fill(scan, eventsMax, bytesMax))
                         .map(page -> new Page(page, before)));
-        return waitMs == 0
-                ? read.get()
-                : of(
-                        id,
-                        stream -> StreamWait.until(
-                                stream, loops.loop(), waitMs, read, page -> isNews(page.page(), request)));
+        if (waitMs == 0) {
+            return read.get();
+        }
+        return of(id, stream -> {
+            boolean reachable = stream.liveLogReachable();
+            return StreamWait.until(
+                    stream,
+                    loops.loop(),
+                    waitMs,
+                    read,
+                    page -> isNews(page.page(), request) || page.before().reachable() != reachable);
+        });
+    }
+
+    /**
+     * Reads until the page is full or the read ends. A scan ends a page at the frontier. A reader that began anew there each time would
+     * never get to the provisional events.
+     */
+    private static Future<ReadPage> fill(Reads.Scan scan, int eventsMax, long bytesMax) {
+        return scan.next(eventsMax, bytesMax).compose(page -> {
+            int eventsRoom = eventsMax - Slice.count(page.events());
+            long bytesRoom = page.end() ? 0 : bytesMax - Slice.jsonBytes(page.events());
+            if (eventsRoom <= 0 || bytesRoom <= 0) {
+                return Future.succeededFuture(page);
+            }
+            Future<ReadPage> filled = fill(scan, eventsRoom, bytesRoom).map(rest -> joined(page, rest));
+            // If the page has something, the next call meets the failure.
+            return page.events().isEmpty() && page.gaps().isEmpty() ? filled : filled.otherwise(page);
+        });
+    }
+
+    private static ReadPage joined(ReadPage first, ReadPage rest) {
+        return new ReadPage(
+                Stream.concat(first.events().stream(), rest.events().stream()).toList(),
+                Stream.concat(first.gaps().stream(), rest.gaps().stream()).toList(),
+                rest.cursor(),
+                rest.end(),
+                rest.bounded(),
+                first.complete() && rest.complete());
     }
 
     private static boolean isNews(ReadPage page, ReadRequest request) {
@@ -63,7 +100,15 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<Start> start(StreamName name, SubscribeRequest request) {
-        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "subscriptions aren't relayed"));
+        return reads.start(name, request)
+                .map(found -> new Start(
+                        found.stream().id(),
+                        found.cursor(),
+                        found.fromEarliest(),
+                        found.gap(),
+                        found.first(),
+                        found.seam(),
+                        found.stream().stripes()));
     }
 
     @Override

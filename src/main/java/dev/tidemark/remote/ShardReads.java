@@ -27,7 +27,8 @@ public interface ShardReads {
     /**
      * The first page of a read.
      *
-     * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait
+     * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait. The wait also
+     *     ends when the live log comes or goes
      */
     Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs);
 

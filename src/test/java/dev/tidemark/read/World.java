@@ -87,6 +87,9 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     private long wallMs = START_MS;
     private long monotonicNs;
 
+    /** The stream that readers find. A test may put one of its own here. */
+    public LiveStream found = this;
+
     public boolean redisAway;
     public boolean archiveAway;
     boolean deleted;
@@ -203,7 +206,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     }
 
     /** Whether nobody can give an event any more, or may: it is pruned, or neither memory nor Redis nor the archive has it. */
-    boolean isGone(Event event) {
+    public boolean isGone(Event event) {
         return pruned.contains(event.id())
                 || lost.contains(event.id())
                 || !(isHeld(event) || archived.containsKey(event.id()));
@@ -222,7 +225,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     /** Trims at most {@code count} folded entries. */
     @CanIgnoreReturnValue
-    World trim(int count) {
+    public World trim(int count) {
         for (int i = 0; i < count && !redis.isEmpty() && !redis.firstKey().isAfter(watermark); i++) {
             redis.pollFirstEntry();
         }
@@ -549,7 +552,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     @Override
     public @Nullable LiveStream find(StreamName name) {
-        return name.equals(id.name()) ? this : null;
+        return name.equals(id.name()) ? found : null;
     }
 
     @Override

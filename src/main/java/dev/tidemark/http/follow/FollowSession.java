@@ -140,6 +140,11 @@ final class FollowSession implements Subscriber {
     }
 
     @Override
+    public void interrupted(Problem problem, Cursor cursor) {
+        end(problem.detail());
+    }
+
+    @Override
     public boolean writable() {
         return !over && output.writable();
     }

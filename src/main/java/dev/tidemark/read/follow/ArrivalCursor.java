@@ -2,6 +2,7 @@ package dev.tidemark.read.follow;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.read.SealedNotices;
 import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.ReaderPlace;
 import dev.tidemark.stream.StreamSnapshot;
@@ -13,22 +14,16 @@ import org.jspecify.annotations.Nullable;
  * a {@link StreamSubscription}; on its subscriber's loop.
  */
 final class ArrivalCursor {
-    /** Smallest step of the frontier that a subscriber is told of while some of its events are provisional. */
-    private static final long SEALED_STEP_MS = 250;
-
     /** Null while the subscription doesn't follow in the order of arrival. */
     @Nullable
     ReaderPlace now;
 
     private long ordinal;
-    /** The highest event that was provisional when it was given. */
-    private Position provisionalMax = Position.ZERO;
-    /** The frontier that the subscriber knows of. */
-    private Position sealedThrough = Position.ZERO;
+    private final SealedNotices notices = new SealedNotices();
 
     /** The place right after the events of a merge-read. */
     ReaderPlace behind(MergeRead merge, StreamSnapshot snapshot) {
-        sealedThrough = Position.max(sealedThrough, merge.cursor());
+        notices.knows(merge.cursor());
         return merge.place(merge.cursor()).among(snapshot);
     }
 
@@ -44,26 +39,11 @@ final class ArrivalCursor {
 
     /** Notes which of the given events were provisional. */
     void given(List<Slice> events) {
-        for (Slice slice : events) {
-            for (int i = slice.from(); i < slice.to(); i++) {
-                if (slice.chunk().provisional(i)) {
-                    provisionalMax = Position.max(provisionalMax, slice.chunk().position(i));
-                }
-            }
-        }
+        notices.given(SealedNotices.highestProvisional(events));
     }
 
-    /**
-     * True if the subscriber should be told the frontier now. Everything at or below the frontier must have been given. Counts the frontier
-     * as told.
-     */
+    /** See {@link SealedNotices#seals}. */
     boolean seals(Position frontier) {
-        boolean all = frontier.compareTo(provisionalMax) >= 0;
-        boolean enough = all || frontier.ms() - sealedThrough.ms() >= SEALED_STEP_MS;
-        boolean tell = provisionalMax.isAfter(sealedThrough) && frontier.isAfter(sealedThrough) && enough;
-        if (tell) {
-            sealedThrough = frontier;
-        }
-        return tell;
+        return notices.seals(frontier);
     }
 }

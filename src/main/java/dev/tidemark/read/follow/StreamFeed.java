@@ -4,30 +4,22 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.Rounds;
 import dev.tidemark.read.merge.ReaderPlace;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and one round for all
- * notifications since the last one. In a round, all members at the same position share one list of events.
- *
- * <p>A round serves all members from one snapshot, some of them in each turn, so that the loop is free in between. The pause between two
- * rounds is four times as long as the last round took, but at most {@link #PAUSE_NS_MAX}. With few members that is next to nothing.
+ * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link Rounds}. A round
+ * serves all members from one snapshot, and those at the same position share one list of events.
  */
-final class StreamFeed {
-    private static final long PAUSE_NS_MAX = 2_000_000;
-    /** Number of members that may have left before the list is cleaned between rounds. */
-    private static final int LEFT_MAX = 16;
-
+final class StreamFeed implements Rounds.Work<StreamSubscription> {
     /**
      * Number of positions whose events are kept during a round. Followers that were slow for a moment stand at other positions than the
      * rest.
@@ -36,22 +28,10 @@ final class StreamFeed {
 
     private final LiveStream stream;
     private final EventLoop loop;
-    private final Clock clock;
     private final ReadPace pace;
-
-    /** True if a round is due that hasn't begun. Any thread. */
-    private final AtomicBoolean due = new AtomicBoolean();
-
-    // The other fields belong to the loop.
-    private final List<StreamSubscription> members = new ArrayList<>();
-    private int live;
+    private final Rounds<StreamSubscription> rounds;
     private @Nullable Runnable unfollow;
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
-    private boolean inRound;
-    private boolean anotherRound;
-    private int nextMember;
-    private long roundNs;
-    private long restUntilNs;
     /** The events of this round for the last positions that were asked for, the newest first. */
     private final Deque<Batch> batches = new ArrayDeque<>();
 
@@ -66,9 +46,8 @@ final class StreamFeed {
     StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadPace pace) {
         this.stream = stream;
         this.loop = loop;
-        this.clock = clock;
         this.pace = pace;
-        restUntilNs = clock.monotonicNs();
+        rounds = new Rounds<>(this, loop, clock, pace.fanOutPerTurn());
     }
 
     EventLoop loop() {
@@ -76,8 +55,7 @@ final class StreamFeed {
     }
 
     void join(StreamSubscription member) {
-        members.add(member);
-        live++;
+        rounds.join(member);
         if (unfollow == null) {
             unfollow = stream.follow(this::request);
         }
@@ -85,11 +63,7 @@ final class StreamFeed {
 
     /** @return true if nobody is left, so that the feed isn't used any more */
     boolean leave() {
-        live--;
-        if (live > 0) {
-            if (!inRound && members.size() > 2 * live + LEFT_MAX) {
-                members.removeIf(StreamSubscription::isClosed);
-            }
+        if (!rounds.leave()) {
             return false;
         }
         if (unfollow != null) {
@@ -100,57 +74,30 @@ final class StreamFeed {
 
     /** Asks for a round, because there may be more events or other news. Any thread. */
     void request() {
-        if (!due.getAndSet(true)) {
-            loop.post(this::begin);
-        }
+        rounds.request();
     }
 
-    private void begin() {
-        long restNs = restUntilNs - clock.monotonicNs();
-        if (restNs > 0) {
-            loop.schedule(Math.max(1, Math.min(restNs, PAUSE_NS_MAX) / 1_000_000), this::round);
-        } else {
-            round();
-        }
-    }
-
-    private void round() {
-        due.set(false);
-        if (inRound) {
-            anotherRound = true;
-            return;
-        }
-        inRound = true;
+    @Override
+    public void begin() {
         snapshot = stream.snapshot();
-        nextMember = 0;
-        roundNs = 0;
-        turn();
     }
 
-    private void turn() {
-        long startNs = clock.monotonicNs();
-        int stop = Math.min(members.size(), nextMember + pace.fanOutPerTurn());
-        while (nextMember < stop) {
-            members.get(nextMember).advance(snapshot);
-            nextMember++;
-        }
-        long nowNs = clock.monotonicNs();
-        roundNs += nowNs - startNs;
-        if (nextMember < members.size()) {
-            loop.post(this::turn);
-            return;
-        }
-        inRound = false;
-        // Drop everything that the keeper may want to release.
+    @Override
+    public void serve(StreamSubscription member) {
+        member.advance(snapshot);
+    }
+
+    /** Drops everything that the keeper may want to release. */
+    @Override
+    public void end() {
         snapshot = StreamSnapshot.COLD;
         batches.clear();
         arrivedBatch = null;
-        restUntilNs = nowNs + Math.min(PAUSE_NS_MAX, 4 * roundNs);
-        members.removeIf(StreamSubscription::isClosed);
-        if (anotherRound) {
-            anotherRound = false;
-            request();
-        }
+    }
+
+    @Override
+    public boolean hasLeft(StreamSubscription member) {
+        return member.isClosed();
     }
 
     /** The events after a position in a snapshot, at most one batch. All callers that ask the same get the same list. */
@@ -161,7 +108,7 @@ final class StreamFeed {
             }
         }
         List<Slice> events = Slice.through(from.after(after, pace.batchEvents(), pace.batchBytes()), from.end());
-        if (inRound) {
+        if (rounds.isUnderWay()) {
             if (batches.size() == BATCHES_MAX) {
                 batches.removeLast();
             }
@@ -185,7 +132,7 @@ final class StreamFeed {
     /** Ends all subscriptions, because the server stops. Each subscriber is told where to resume. */
     void stop() {
         Problem stopping = new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping; reconnect with the cursor");
-        for (StreamSubscription member : List.copyOf(members)) {
+        for (StreamSubscription member : rounds.members()) {
             member.end(stopping);
         }
     }

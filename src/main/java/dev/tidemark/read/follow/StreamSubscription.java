@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
@@ -126,7 +127,7 @@ public final class StreamSubscription implements Subscription {
         } catch (RuntimeException e) {
             log.error("a subscription to {} failed while {}", source.stream().name(), state, e);
             if (!isClosed()) {
-                end(problemOf(e));
+                end(ReadProblems.ofSubscription(e));
             }
         }
     }
@@ -152,7 +153,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         if (found.failed()) {
-            end(problemOf(found.cause()));
+            end(ReadProblems.ofSubscription(found.cause()));
             return;
         }
         SubscriptionStart start = found.result();
@@ -190,7 +191,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         if (next.failed()) {
-            retryOrEnd(problemOf(next.cause()));
+            retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused) {
             held = next.result().notTheLast();
         } else {
@@ -379,9 +380,7 @@ public final class StreamSubscription implements Subscription {
                     delivery.give(List.of(), List.of(merge.skipTo(snapshot)), merge);
                 }
             }
-            case CLOSE ->
-                end(new Problem(
-                        Problem.Kind.OVERLOADED, "the subscriber is too slow; reconnect with the cursor to go on"));
+            case CLOSE -> end(ReadProblems.tooSlow());
         }
     }
 
@@ -399,13 +398,6 @@ public final class StreamSubscription implements Subscription {
     }
 
     // ---- all states
-
-    private Problem problemOf(Throwable failure) {
-        if (failure instanceof Problem problem) {
-            return problem;
-        }
-        return new Problem(Problem.Kind.INTERNAL, "the subscription failed").causedBy(failure);
-    }
 
     /** Ends the subscription with a problem, and tells the subscriber. */
     void end(Problem problem) {

@@ -48,7 +48,7 @@ public record SubscriptionStart(
      * Finds the start. If the live log is away, a subscription can still begin at a position that the archive or the subscriber knows. The
      * tail isn't known then, so {@code latest} and {@code tail} fail with unavailable.
      */
-    static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadPace pace) {
+    public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadPace pace) {
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
             if (opened && !snapshot.isOpen()) {

@@ -14,6 +14,7 @@ import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.read.ReadFigures;
 import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.read.ReadProblems;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
@@ -196,11 +197,7 @@ public class StreamSource {
 
     /** The problem for a reader whose next events are gone. */
     public Problem gone(Gap.Reason reason) {
-        String id = generation().idText(SeamRead.earliest(this));
-        String what = reason == Gap.Reason.EXPIRED
-                ? "events behind the position were removed by retention; the earliest is "
-                : "events behind the position are missing; the earliest that is there is ";
-        return new Problem(Problem.Kind.EXPIRED, what + id).with("earliest", id);
+        return ReadProblems.gone(generation(), reason, SeamRead.earliest(this));
     }
 
     /**

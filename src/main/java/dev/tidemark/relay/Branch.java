@@ -1,0 +1,87 @@
+package dev.tidemark.relay;
+
+import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.Rounds;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The subscribers of a {@link Relay} on one event loop. A round serves all of them from the same news, and those at the same place share one
+ * list of events. Belongs to that loop.
+ */
+final class Branch implements Rounds.Work<RelayedSubscription> {
+    /** Number of places whose batches are kept during a round. Subscribers that were slow for a moment stand elsewhere than the rest. */
+    private static final int BATCHES_MAX = 16;
+
+    final Relay relay;
+    final EventLoop loop;
+    final Rounds<RelayedSubscription> rounds;
+
+    private final ReadPace pace;
+    /** The batches of this round, by the number of their first parcel. */
+    private final Map<Long, Ring.Batch> batches = new HashMap<>();
+
+    private Relay.@Nullable News ofRound;
+
+    /** The number below which all subscribers here were offered all parcels. Any thread reads. */
+    private volatile long offered;
+
+    Branch(Relay relay, EventLoop loop, Clock clock, ReadPace pace) {
+        this.relay = relay;
+        this.loop = loop;
+        this.pace = pace;
+        rounds = new Rounds<>(this, loop, clock, pace.fanOutPerTurn());
+    }
+
+    /** Asks for a round. Any thread. */
+    void request() {
+        rounds.request();
+    }
+
+    long offered() {
+        return offered;
+    }
+
+    /** The news to serve a subscriber from; null if the relay hasn't begun. */
+    Relay.@Nullable News news() {
+        return ofRound == null ? relay.news() : ofRound;
+    }
+
+    /** The next batch for a subscriber, up to the end of {@link #news}; null if it has left the ring. */
+    Ring.@Nullable Batch batch(Relay.News news, long number) {
+        Ring.Batch batch = batches.get(number);
+        if (batch == null) {
+            batch = news.ring().batch(number, news.head().end(), pace);
+            if (batch != null && ofRound != null && batches.size() < BATCHES_MAX) {
+                batches.put(number, batch);
+            }
+        }
+        return batch;
+    }
+
+    @Override
+    public void begin() {
+        ofRound = relay.news();
+    }
+
+    @Override
+    public void serve(RelayedSubscription member) {
+        member.run();
+    }
+
+    @Override
+    public void end() {
+        offered = ofRound == null ? 0 : ofRound.head().end();
+        ofRound = null;
+        batches.clear();
+        relay.branchMoved();
+    }
+
+    @Override
+    public boolean hasLeft(RelayedSubscription member) {
+        return member.isClosed();
+    }
+}

@@ -1,0 +1,149 @@
+package dev.tidemark.relay;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadProblems;
+import io.vertx.core.AsyncResult;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads for one subscriber that the ring can't serve: a page at a time, when the shard's gate lets it. At most one page waits for the
+ * subscriber. Belongs to the subscriber's loop.
+ */
+final class OwnRead {
+    /** Failed reads in a row after which the subscription ends. Those while the owner or its live log is away don't count. */
+    private static final int ATTEMPTS_MAX = 30;
+
+    private final Relays relays;
+    private final Branch branch;
+    private final Feed feed;
+    private final Gates.Gate gate;
+    /** Called when there may be a page, a problem, or a reason to read again. */
+    private final Runnable wake;
+
+    private boolean reading;
+    private boolean closed;
+    private @Nullable ReadPage page;
+    private @Nullable Problem problem;
+    private int attempts;
+    private long retryMs = Relay.RETRY_MS_MIN;
+    private boolean resting;
+
+    /** The relay's news when the last read began. */
+    private Relay.@Nullable News seen;
+    /** True if the last read came to the stream's end. Only other news are a reason to read again then. */
+    private boolean atEnd;
+
+    OwnRead(Relays relays, Branch branch, Feed feed, Runnable wake) {
+        this.relays = relays;
+        this.branch = branch;
+        this.feed = feed;
+        this.wake = wake;
+        gate = relays.reads.of(branch.relay.key.stream().name());
+    }
+
+    /** True while a page is under way or waits to be taken. */
+    boolean isBusy() {
+        return reading || page != null;
+    }
+
+    @Nullable
+    Problem problem() {
+        return problem;
+    }
+
+    Position earliest() {
+        return feed.seam().earliest();
+    }
+
+    /** Takes the page that has come; null if there is none. */
+    @Nullable
+    ReadPage take() {
+        ReadPage taken = page;
+        page = null;
+        return taken;
+    }
+
+    /** Notes that the page isn't taken at once. More events may have come when it is. */
+    void hold() {
+        if (page != null) {
+            page = new ReadPage(page.events(), page.gaps(), page.cursor(), false, false, page.complete());
+            atEnd = false;
+        }
+    }
+
+    /** Asks for the page behind a cursor, unless that would be in vain for now. */
+    @SuppressWarnings("ReferenceEquality") // each page of the relay makes new news
+    void request(Cursor at) {
+        if (!isBusy() && !resting && !(atEnd && seen == branch.relay.news())) {
+            reading = true;
+            gate.enter(branch.loop, () -> read(at));
+        }
+    }
+
+    private void read(Cursor at) {
+        if (closed) {
+            gate.leave();
+            feed.close();
+            return;
+        }
+        seen = branch.relay.news();
+        Relays.attempt(() -> feed.next(relays.pace.batchEvents(), relays.pace.batchBytes(), 0))
+                .onComplete(next -> {
+                    gate.leave();
+                    reading = false;
+                    if (closed) {
+                        feed.close();
+                    } else {
+                        arrived(next, at);
+                        wake.run();
+                    }
+                });
+    }
+
+    private void arrived(AsyncResult<ReadPage> next, Cursor at) {
+        atEnd = next.succeeded() && next.result().bounded();
+        if (next.failed()) {
+            failed(ReadProblems.ofSubscription(next.cause()));
+            return;
+        }
+        attempts = 0;
+        page = next.result();
+        if (atEnd || !page.cursor().equals(at)) {
+            retryMs = Relay.RETRY_MS_MIN;
+        } else {
+            rest();
+        }
+    }
+
+    private void failed(Problem why) {
+        attempts += branch.relay.isReachable() ? 1 : 0;
+        if (!relays.owners.takesCalls(branch.relay.key.stream().name())) {
+            problem = Relays.movedAway();
+        } else if (why.kind().retryable() && attempts < ATTEMPTS_MAX) {
+            rest();
+        } else {
+            problem = why;
+        }
+    }
+
+    private void rest() {
+        resting = true;
+        branch.loop.schedule(retryMs, () -> {
+            resting = false;
+            wake.run();
+        });
+        retryMs = Math.min(2 * retryMs, relays.pace.retryMs());
+    }
+
+    /** A read under way ends first, because it holds a place in the gate. */
+    void close() {
+        closed = true;
+        page = null;
+        if (!reading) {
+            feed.close();
+        }
+    }
+}

@@ -1,0 +1,404 @@
+package dev.tidemark.relay;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadProblems;
+import dev.tidemark.read.SealedNotices;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.View;
+import dev.tidemark.remote.ShardReads;
+import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.AsyncResult;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes one subscriber through a stream that a {@link Relay} follows. The subscriber is served from the relay's ring whenever that has all
+ * it lacks, and by an {@link OwnRead} until then.
+ *
+ * <pre>
+ *  CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
+ *       ^                                    |
+ *       '──── too far behind, fellBehind ────'
+ * </pre>
+ *
+ * A paused subscription stays where it is. One that isn't writable gets nothing, and falls behind if too many events come meanwhile.
+ * Everything runs on the subscriber's loop.
+ */
+final class RelayedSubscription implements Subscription {
+    private static final Logger LOG = LoggerFactory.getLogger(RelayedSubscription.class);
+
+    private enum State {
+        RESOLVING,
+        CATCHING_UP,
+        FOLLOWING,
+        CLOSED
+    }
+
+    /** @param relayCalls number of the relay's calls that had begun before the start was known */
+    private record Begun(ShardReads.Start start, Branch branch, long relayCalls) {}
+
+    private final Relays relays;
+    private final StreamName name;
+    private final SubscribeRequest request;
+    private final Subscriber subscriber;
+    private final EventLoop loop;
+    private final SealedNotices notices = new SealedNotices();
+
+    private State state = State.RESOLVING;
+    private @Nullable Begun begun;
+    private Cursor at = Subscription.NOWHERE;
+    /** The place in the ring; null outside of it. */
+    private Ring.@Nullable Mark mark;
+    /** True if the subscriber has nothing beyond its place in the ring, so that it can take the ring's parcels as they are. */
+    private boolean inStep;
+
+    private @Nullable OwnRead own;
+    /** True while the subscriber is to begin at the earliest event, and hasn't begun. */
+    private boolean fromEarliest;
+
+    private boolean paused;
+    private boolean skipping;
+    /** True within {@link #guarded}: a subscriber may call back while it is called. */
+    private boolean running;
+
+    private boolean runAgain;
+
+    RelayedSubscription(
+            Relays relays, StreamName name, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
+        this.relays = relays;
+        this.name = name;
+        this.request = request;
+        this.subscriber = subscriber;
+        this.loop = loop;
+    }
+
+    private void enter(State next) {
+        if ((state == State.CATCHING_UP) != (next == State.CATCHING_UP)) {
+            relays.behind.addAndGet(next == State.CATCHING_UP ? 1 : -1);
+        }
+        state = next;
+    }
+
+    boolean isClosed() {
+        return state == State.CLOSED;
+    }
+
+    /** Does all that can be done now. */
+    void run() {
+        runAgain = true;
+        if (!running) {
+            guarded(() -> {});
+        }
+    }
+
+    /** Runs a step, and the further ones that are due. An exception from a session ends only its own subscription. */
+    private void guarded(Runnable first) {
+        running = true;
+        try {
+            first.run();
+            while (runAgain && begun != null && !isClosed()) {
+                runAgain = false;
+                step(begun);
+            }
+        } catch (RuntimeException e) {
+            LOG.error("a subscription to {} failed while {}", name, state, e);
+            end(ReadProblems.ofSubscription(e));
+        } finally {
+            running = false;
+        }
+    }
+
+    // ---- the start
+
+    void started(AsyncResult<ShardReads.Start> found) {
+        if (isClosed()) {
+            return;
+        }
+        if (found.succeeded()) {
+            guarded(() -> greet(found.result()));
+            return;
+        }
+        Problem problem = ReadProblems.ofSubscription(found.cause());
+        boolean callable = relays.owners.takesCalls(name);
+        if (!callable || (problem.kind().retryable() && !relays.owners.isServed(name))) {
+            close();
+            subscriber.interrupted(callable ? problem : Relays.movedAway(), at);
+        } else {
+            end(problem);
+        }
+    }
+
+    private void greet(ShardReads.Start start) {
+        boolean latest = request.tail() < 0 && (request.after() == null || Relays.LATEST.equals(request.after()));
+        Branch branch = relays.join(start, request.view(), latest, loop, this);
+        begun = new Begun(start, branch, branch.relay.calls());
+        at = start.cursor();
+        fromEarliest = start.fromEarliest();
+        notices.knows(at.position());
+        enter(State.CATCHING_UP);
+        subscriber.hello(start.stream(), at, start.seam());
+        Gap gap = start.gap();
+        if (gap != null && !isClosed()) {
+            give(gap, start.seam().earliest());
+        }
+        if (!start.first().isEmpty() && !isClosed()) {
+            notices.given(SealedNotices.highestProvisional(start.first()));
+            subscriber.events(start.first());
+        }
+        if (latest && takes()) {
+            caughtUp();
+        }
+        runAgain = true;
+    }
+
+    // ---- the way through the stream
+
+    private void step(Begun of) {
+        Relay relay = of.branch.relay;
+        Problem problem = relay.problem() == null && own != null ? own.problem() : relay.problem();
+        if (problem != null) {
+            end(problem);
+            return;
+        }
+        if (paused) {
+            if (own != null) {
+                own.hold();
+            }
+            return;
+        }
+        Relay.News news = of.branch.news();
+        if (mark == null && news != null && (own == null || !own.isBusy())) {
+            mark = news.ring().placeOf(at);
+            inStep = false;
+        }
+        if (mark == null || news == null) {
+            readAlone(of);
+        } else {
+            fromEarliest = false;
+            endOwnRead();
+            readRing(of, news, mark);
+        }
+    }
+
+    private boolean takes() {
+        return !paused && !isClosed() && subscriber.writable();
+    }
+
+    private void readAlone(Begun of) {
+        if (own == null) {
+            Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view());
+            own = new OwnRead(relays, of.branch, feed, this::run);
+        }
+        OwnRead read = own;
+        ReadPage page = read.take();
+        if (page == null) {
+            if (subscriber.writable()) {
+                read.request(at);
+            }
+            return;
+        }
+        give(Parcel.of(of.branch.relay.places, at, page, read.earliest()));
+        if (page.bounded()) {
+            caughtUp();
+        }
+        runAgain = true;
+    }
+
+    private void endOwnRead() {
+        if (own != null) {
+            own.close();
+            own = null;
+        }
+    }
+
+    private void readRing(Begun of, Relay.News news, Ring.Mark from) {
+        long end = news.head().end();
+        if (state == State.FOLLOWING && from.number() < end) {
+            boolean tooFar =
+                    news.head().events() - from.events() > relays.pace.lagEventsMax() && !subscriber.writable();
+            if (skipping || tooFar || from.number() < news.ring().first()) {
+                fallBehind(of, news);
+                return;
+            }
+        }
+        Places places = of.branch.relay.places;
+        long next = from.number();
+        while (next < end && takes()) {
+            Ring.Batch batch = of.branch.batch(news, next);
+            if (batch == null) {
+                mark = state == State.FOLLOWING ? mark : null;
+                runAgain = true;
+                return;
+            }
+            mark = batch.next();
+            next = batch.next().number();
+            inStep = inStep || places.covers(batch.parcel().before(), at);
+            give(inStep ? batch.parcel() : batch.parcel().forReaderAt(places, at));
+        }
+        if (state == State.CATCHING_UP && next >= end && hasAllSinceStart(of, news) && takes()) {
+            caughtUp();
+        }
+    }
+
+    /** True if a subscriber at the end of the ring has all that was stored when it began. The relay may be a moment behind the stream. */
+    private boolean hasAllSinceStart(Begun of, Relay.News news) {
+        Seam then = of.start.seam();
+        boolean live = request.view() == View.LIVE;
+        Position last = live ? then.tail() : Position.min(then.tail(), then.frontier());
+        boolean readLater = news.call() > of.relayCalls
+                || (live
+                        && news.call() > 0
+                        && then.appended() > 0
+                        && news.seam().appended() >= then.appended());
+        return news.bounded() && (readLater || !last.isAfter(at.position()));
+    }
+
+    private void caughtUp() {
+        if (state == State.CATCHING_UP) {
+            enter(State.FOLLOWING);
+            subscriber.caughtUp(at);
+        }
+    }
+
+    private void give(Parcel parcel) {
+        notices.given(parcel.provisionalMax());
+        for (Parcel.Piece piece : parcel.pieces()) {
+            at = piece.after();
+            Gap gap = piece.gap();
+            if (gap == null) {
+                subscriber.events(piece.events());
+            } else {
+                give(gap, parcel.earliest());
+            }
+            if (isClosed()) {
+                return;
+            }
+        }
+        at = parcel.after();
+        if (notices.seals(at.position())) {
+            subscriber.sealed(at.position());
+        }
+    }
+
+    private void give(Gap gap, Position earliest) {
+        subscriber.gap(gap, earliest);
+        if (request.closeOnGap() && gap.reason() != Gap.Reason.SKIPPED) {
+            end(ReadProblems.gone(at.generation(), gap.reason(), earliest)
+                    .with("reason", gap.reason().text()));
+        }
+    }
+
+    // ---- slow subscribers
+
+    private void fallBehind(Begun of, Relay.News news) {
+        switch (request.slow()) {
+            case ARCHIVE -> goBack();
+            case SKIP -> {
+                skipping = !subscriber.writable();
+                if (!skipping) {
+                    skipTo(of.branch.relay.places, news);
+                }
+            }
+            case CLOSE -> end(ReadProblems.tooSlow());
+        }
+    }
+
+    private void skipTo(Places places, Relay.News news) {
+        Ring.Head head = news.head();
+        Position from = at.position();
+        at = places.union(head.cursor(), at);
+        mark = new Ring.Mark(head.end(), head.events());
+        if (head.highest().isAfter(from)) {
+            give(new Gap(from, head.highest(), Gap.Reason.SKIPPED), news.seam().earliest());
+        }
+        if (!isClosed() && notices.seals(at.position())) {
+            subscriber.sealed(at.position());
+        }
+    }
+
+    private void goBack() {
+        mark = null;
+        skipping = false;
+        runAgain = true;
+        enter(State.CATCHING_UP);
+        subscriber.fellBehind(at);
+    }
+
+    // ---- calls of the session
+
+    private void end(Problem problem) {
+        if (!isClosed()) {
+            close();
+            subscriber.closed(problem, at);
+        }
+    }
+
+    @Override
+    public void drained() {
+        run();
+    }
+
+    @Override
+    public void pause() {
+        paused = true;
+    }
+
+    @Override
+    public void resume() {
+        if (!paused) {
+            return;
+        }
+        paused = false;
+        Relay.News news = begun == null ? null : begun.branch.news();
+        if (state == State.FOLLOWING
+                && !running
+                && news != null
+                && mark != null
+                && mark.number() < news.ring().first()) {
+            // The subscriber asked for a pause, so it doesn't count as slow.
+            guarded(this::goBack);
+        } else {
+            run();
+        }
+    }
+
+    @Override
+    public Cursor cursor() {
+        return at;
+    }
+
+    @Override
+    public Seam seam() {
+        if (begun == null) {
+            return Seam.UNKNOWN;
+        }
+        Relay.News news = begun.branch.relay.news();
+        return news == null || news.call() < begun.relayCalls ? begun.start.seam() : news.seam();
+    }
+
+    @Override
+    public boolean liveLogReachable() {
+        return begun != null && begun.branch.relay.isReachable();
+    }
+
+    @Override
+    public void close() {
+        if (!isClosed()) {
+            enter(State.CLOSED);
+            endOwnRead();
+            relays.subscriptions.decrementAndGet();
+            if (begun != null) {
+                relays.leave(begun.branch);
+            }
+        }
+    }
+}

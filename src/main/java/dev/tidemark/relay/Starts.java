@@ -1,0 +1,49 @@
+package dev.tidemark.relay;
+
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.runtime.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Finds the starts of subscriptions, a few at a time. Equal requests that wait on one event loop share a call. None joins a call that has
+ * begun, because its answer may be older than the request.
+ */
+final class Starts {
+    private record Key(EventLoop loop, StreamName name, SubscribeRequest request) {}
+
+    private final Upstream upstream;
+    private final Gates gates;
+    /** An entry is changed only on its own loop. */
+    private final Map<Key, List<RelayedSubscription>> waiting = new ConcurrentHashMap<>();
+
+    Starts(Upstream upstream, Gates gates) {
+        this.upstream = upstream;
+        this.gates = gates;
+    }
+
+    void find(EventLoop loop, StreamName name, SubscribeRequest request, RelayedSubscription subscription) {
+        Key key = new Key(loop, name, request);
+        List<RelayedSubscription> alike = waiting.computeIfAbsent(key, first -> new ArrayList<>());
+        alike.add(subscription);
+        if (alike.size() == 1) {
+            gates.of(name).enter(loop, () -> call(key, alike));
+        }
+    }
+
+    private void call(Key key, List<RelayedSubscription> alike) {
+        waiting.remove(key);
+        alike.removeIf(RelayedSubscription::isClosed);
+        if (alike.isEmpty()) {
+            gates.of(key.name).leave();
+            return;
+        }
+        Relays.attempt(() -> upstream.start(key.name, key.request)).onComplete(found -> {
+            gates.of(key.name).leave();
+            alike.forEach(subscription -> key.loop.post(() -> subscription.started(found)));
+        });
+    }
+}
