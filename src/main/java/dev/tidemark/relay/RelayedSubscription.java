@@ -254,12 +254,13 @@ final class RelayedSubscription implements Subscription {
         Seam then = of.start.seam();
         boolean live = request.view() == View.LIVE;
         Position last = live ? then.tail() : Position.min(then.tail(), then.frontier());
-        boolean readLater = news.call() > of.relayCalls
-                || (live
-                        && news.call() > 0
-                        && then.appended() > 0
-                        && news.seam().appended() >= then.appended());
-        return news.bounded() && (readLater || !last.isAfter(at.position()));
+        if (!news.bounded() || news.call() > of.relayCalls) {
+            return news.bounded();
+        }
+        // The seam of a stream that isn't open counts no events, and shows only the archived ones.
+        boolean known = (then.appended() > 0 || then.tail().equals(Position.ZERO)) && of.branch.relay.isReachable();
+        boolean counted = live && news.call() > 0 && news.seam().appended() >= then.appended();
+        return known && (counted || !last.isAfter(at.position()));
     }
 
     private void caughtUp() {

@@ -353,6 +353,21 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     /** Lets one thing happen, if there is any. */
     @CanIgnoreReturnValue
     public boolean step(Random random) {
+        return step(random, true);
+    }
+
+    /** Lets everything happen that can without a timer. */
+    @CanIgnoreReturnValue
+    public World drain() {
+        Random order = new Random(1);
+        boolean more = true;
+        while (more) {
+            more = step(order, false);
+        }
+        return this;
+    }
+
+    private boolean step(Random random, boolean timersToo) {
         List<Supplier<Runnable>> possible = new ArrayList<>();
         addIfAny(possible, loopTasks);
         addIfAny(possible, commands);
@@ -360,7 +375,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         if (!workerTasks.isEmpty()) {
             possible.add(() -> workerTasks.remove(random.nextInt(workerTasks.size())));
         }
-        if (!timers.isEmpty() && (possible.isEmpty() || random.nextInt(8) == 0)) {
+        if (timersToo && !timers.isEmpty() && (possible.isEmpty() || random.nextInt(8) == 0)) {
             possible.add(this::nextTimer);
         }
         if (possible.isEmpty()) {
