@@ -6,6 +6,8 @@ import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.remote.ServedShard;
+import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.DiskWatch;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +70,12 @@ public final class LocalShards implements ShardHost {
 
     /** The servers that take requests. Any thread reads. */
     private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
+
+    /** The same servers, for calls. Any thread reads. */
+    private final Map<Integer, ServedShard> called = new ConcurrentHashMap<>();
+
+    /** All shards of the cluster; null if the shards here take no calls. */
+    private volatile @Nullable Shards cluster;
 
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
@@ -126,6 +135,23 @@ public final class LocalShards implements ShardHost {
 
     public Map<Integer, Backend> served() {
         return Collections.unmodifiableMap(served);
+    }
+
+    public Map<Integer, ServedShard> called() {
+        return Collections.unmodifiableMap(called);
+    }
+
+    /** Lets the shards take calls, and call the others. Comes before any shard starts. */
+    public void join(Shards all) {
+        cluster = all;
+    }
+
+    private void serve(int number, HostedShard server) {
+        served.put(number, server.shard().backend(settings.health(server)));
+        Shards all = cluster;
+        if (all != null) {
+            called.put(number, new ServedShard(server.shard().calls(all, number)));
+        }
     }
 
     private Deployed of(int number, long epoch) {
@@ -195,7 +221,7 @@ public final class LocalShards implements ShardHost {
                 .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
                     if (failure == null) {
-                        served.put(number, shard.server.shard().backend(settings.health(shard.server)));
+                        serve(number, shard.server);
                         removeOthers(shard.data);
                         LOG.info(
                                 "shard {} is here, epoch {}, after {} ms",
@@ -283,6 +309,10 @@ public final class LocalShards implements ShardHost {
     @Override
     public Future<Void> stop(int number, boolean inOrder) {
         served.remove(number);
+        ServedShard calls = called.remove(number);
+        if (calls != null) {
+            calls.leave();
+        }
         Deployed shard = Objects.requireNonNull(shards.remove(number));
         Future<Void> released = shard.call(server -> server.leave(inOrder));
         Future<Void> stopped = released.transform(ended -> shard.call(HostedShard::stop));

@@ -87,6 +87,7 @@ public final class Node implements ShardMap {
     private Runnable cancelNext = () -> {};
 
     private volatile Picture picture;
+    private volatile @Nullable String clientUrl;
 
     public Node(Options options, ClusterTable table, ShardHost host, Probe probe, EventLoop loop, Clock clock) {
         this.options = options;
@@ -108,6 +109,11 @@ public final class Node implements ShardMap {
         byte[] random = new byte[4];
         new SecureRandom().nextBytes(random);
         return name + "-" + HexFormat.of().formatHex(random);
+    }
+
+    /** Names this node's address for clients. */
+    public void takesClientsAt(String url) {
+        clientUrl = url;
     }
 
     /** Joins the cluster. */
@@ -204,7 +210,8 @@ public final class Node implements ShardMap {
                 offer,
                 fitness.isFit(),
                 StoredFormat.newest(),
-                doubts.own());
+                doubts.own(),
+                clientUrl);
     }
 
     /** True if this node is unfit, and a fit one can have its shards. If all are unfit, they go on as usual. */
@@ -470,6 +477,16 @@ public final class Node implements ShardMap {
     @Override
     public boolean isHere(int shard) {
         return picture.here().contains(shard);
+    }
+
+    @Override
+    public boolean takesCalls(int shard) {
+        return picture.takesCalls(shard);
+    }
+
+    @Override
+    public @Nullable String clientUrl(int shard) {
+        return picture.clientUrl(shard, clientUrl);
     }
 
     /** {@inheritDoc} Until the node gives another sign of life, its servers have no URL. */

@@ -3,6 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.http.Scrape;
+import dev.tidemark.remote.LinkFigures;
 import dev.tidemark.runtime.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,6 +23,7 @@ public final class NodeHealth implements Health {
 
     private final Map<Integer, Backend> served;
     private final Node node;
+    private final LinkFigures links;
     private final Consumer<Scrape> ownMetrics;
     private final Supplier<String> trouble;
     private final Supplier<List<String>> access;
@@ -40,12 +42,14 @@ public final class NodeHealth implements Health {
     public NodeHealth(
             Map<Integer, Backend> served,
             Node node,
+            LinkFigures links,
             Consumer<Scrape> ownMetrics,
             Supplier<String> trouble,
             Supplier<List<String>> access,
             Clock clock) {
         this.served = served;
         this.node = node;
+        this.links = links;
         this.ownMetrics = ownMetrics;
         this.trouble = trouble;
         this.access = access;
@@ -130,6 +134,10 @@ public final class NodeHealth implements Health {
             }
         });
         ownMetrics.accept(scrape);
+        scrape.counter("tidemark_link_calls", "Calls that were sent to other nodes", links.calls.sum());
+        scrape.counter(
+                "tidemark_link_sent_bytes", "Bytes of calls and answers sent to other nodes", links.sentBytes.sum());
+        scrape.counter("tidemark_link_payloads", "Events that came in answers of other nodes", links.payloads.sum());
         scrape.append(gauge("tidemark_cluster_shards", "Shards that this node serves", here.size()));
         scrape.append(gauge("tidemark_cluster_shards_away", "Shards that no node serves", away().size()));
     }

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
- * and {@code doubts=0:3,4:1} for the shards of {@link Doubts}. Later versions may add fields at the end.
+ * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, and {@code clients=URL} for its address for clients. Later
+ * versions may add fields at the end.
  */
 record NodeLine(
         String url,
@@ -34,15 +35,17 @@ record NodeLine(
         @Nullable Offer offer,
         boolean fit,
         int format,
-        SortedMap<Integer, Long> doubts) {
+        SortedMap<Integer, Long> doubts,
+        @Nullable String clientUrl) {
 
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
-            + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?(?: .*)?");
+            + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
+            + "(?: clients=(\\S+))?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
-    private static final NodeLine UNREADABLE =
-            new NodeLine("", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false, 1, new TreeMap<>());
+    private static final NodeLine UNREADABLE = new NodeLine(
+            "", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false, 1, new TreeMap<>(), null);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -59,7 +62,8 @@ record NodeLine(
                         parts.group(6) == null ? null : new Offer(Integer.parseInt(parts.group(6)), parts.group(7)),
                         parts.group(8) == null,
                         parts.group(9) == null ? 1 : Integer.parseInt(parts.group(9)),
-                        shards(parts.group(10) == null ? "-" : parts.group(10)))
+                        shards(parts.group(10) == null ? "-" : parts.group(10)),
+                        parts.group(11))
                 : UNREADABLE;
     }
 
@@ -92,7 +96,8 @@ record NodeLine(
                         text(changing),
                         text(prepared),
                         offer == null ? "-" : offer.shard + ">" + offer.target)
-                + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts));
+                + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
+                + (clientUrl == null ? "" : " clients=" + clientUrl);
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */
@@ -107,6 +112,11 @@ record NodeLine(
     /** True if two lines differ in nothing but the number of the heartbeat. */
     static boolean saySame(String one, String other) {
         return one.substring(one.indexOf(' ') + 1).equals(other.substring(other.indexOf(' ') + 1));
+    }
+
+    /** True if the node accepts links. These came with format 2. */
+    boolean takesCalls() {
+        return format >= 2;
     }
 
     boolean serves(int shard, long epoch) {

@@ -13,19 +13,37 @@ import org.jspecify.annotations.Nullable;
  * @param urls the server of each shard; empty for a shard that nobody serves
  * @param here the shards that this node serves
  * @param formats the nodes that aren't dead by their URLs, each with the newest stored format that it reads
+ * @param lines for each shard that another node serves, the line of that node
  */
-record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> formats) {
-    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of());
+record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> formats, Map<Integer, NodeLine> lines) {
+    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of());
 
     static Picture of(String me, String ownUrl, Set<Integer> here, Owners owners, Members members) {
         String[] urls = new String[owners.count()];
+        Map<Integer, NodeLine> lines = new HashMap<>();
         for (int shard = 0; shard < urls.length; shard++) {
             boolean mine = owners.of(shard).node().equals(me);
             urls[shard] = here.contains(shard) ? ownUrl : mine ? "" : owners.url(shard);
+            NodeLine line = members.line(owners.of(shard).node());
+            if (line != null && !here.contains(shard) && !urls[shard].isEmpty()) {
+                lines.put(shard, line);
+            }
         }
         Map<String, Integer> formats = new HashMap<>();
         members.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
-        return new Picture(List.of(urls), Set.copyOf(here), formats);
+        return new Picture(List.of(urls), Set.copyOf(here), formats, lines);
+    }
+
+    boolean takesCalls(int shard) {
+        NodeLine line = lines.get(shard);
+        return line == null || line.takesCalls();
+    }
+
+    /** @param own the address of this node */
+    @Nullable
+    String clientUrl(int shard, @Nullable String own) {
+        NodeLine line = lines.get(shard);
+        return line != null ? line.clientUrl() : here.contains(shard) ? own : null;
     }
 
     boolean hasUnserved() {

@@ -100,6 +100,14 @@ public final class Intake extends ChannelDuplexHandler {
         }
     }
 
+    /** Leaves the connection to a protocol that bounds its own memory. */
+    public void uninstall() {
+        share.holds(0);
+        eventsShare.holds(0);
+        channel.pipeline().remove(this);
+        channel.config().setAutoRead(true);
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext added) {
         context = added;

@@ -12,10 +12,12 @@ import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
+import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -25,6 +27,7 @@ import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
 import dev.tidemark.shard.FormatMarks;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -176,23 +179,34 @@ final class ClusterNode extends Service {
     }
 
     /** Everything behind the node's two ports. */
-    private record Ports(Edges edges, Backend backend, HttpOptions options, NodeTrust trust) {}
+    private record Ports(Edges edges, Backend backend, HttpOptions options, NodeTrust trust, LinkedShards calls) {}
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
         Edges edges = new Edges(vertx, configuration, clock);
         shards.lookAtDisk();
+        NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
+        LinkDialer dialer = new LinkDialer(vertx, node, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
+        long holdMs = configuration.get(ConfigurationKey.CLUSTER_HOLD);
+        LinkedShards calls = new LinkedShards(
+                vertx, Shard.CALLS, new LinkedShards.Ports(node, shards.called(), dialer, holdMs, clock));
+        shards.join(calls);
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
         Health health = new NodeHealth(
                 shards.served(),
                 node,
+                calls.figures,
                 new ProcessMetrics(edges.view())::measure,
                 () -> untrusted,
                 edges::warnings,
                 clock);
-        NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
+
         return new Ports(
-                edges, new Backend(streams, streams, streams, health), new EdgeSettings(configuration).http(), trust);
+                edges,
+                new Backend(streams, streams, streams, health),
+                new EdgeSettings(configuration).http(),
+                trust,
+                calls);
     }
 
     /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */
@@ -200,6 +214,7 @@ final class ClusterNode extends Service {
         HostAndPort listen = HostAndPort.parseAuthority(configuration.get(ConfigurationKey.CLUSTER_LISTEN), -1);
         port = ports.options.port();
         steps.undoBy(() -> callers.here(node.end()));
+        steps.undoBy(ports.calls::close);
         steps.undoBy(ports.edges::undeploy);
         boolean encrypted = configuration.nodeUrl().getScheme().equals("https");
         return open(node, ports, ports.options.forNodes(listen.host(), listen.port(), encrypted), true)
@@ -230,13 +245,15 @@ final class ClusterNode extends Service {
                         ? configuration.nodeUrl().getHost()
                         : host,
                 port);
+        node.takesClientsAt(own);
         Front.Options front = new Front.Options(
                 node,
                 configuration.get(ConfigurationKey.CLUSTER_SECRET),
                 ports.trust,
                 configuration.get(ConfigurationKey.CLUSTER_HOLD),
                 own,
-                forNodes);
+                forNodes,
+                ports.calls);
         return ports.edges
                 .deploy(ports.backend, front, options)
                 .recover(failure -> Future.failedFuture(new IllegalStateException(

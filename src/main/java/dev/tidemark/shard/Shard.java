@@ -26,6 +26,9 @@ import dev.tidemark.livelog.ManagedLiveLog;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
+import dev.tidemark.remote.LocalReads;
+import dev.tidemark.remote.ShardReads;
+import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
@@ -48,6 +51,7 @@ import io.vertx.core.Vertx;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -62,6 +66,9 @@ import org.jspecify.annotations.Nullable;
  * store for archives, and the tier asks for both archives and streams.
  */
 public final class Shard {
+    /** The interfaces through which the nodes of a cluster call a shard; see {@link #calls}. */
+    public static final List<Class<?>> CALLS = List.of(ShardReads.class);
+
     private static final int READ_WORKERS = 8;
     /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
     private static final int PARSE_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
@@ -289,6 +296,16 @@ public final class Shard {
         StreamIngest ingest =
                 new StreamIngest(streams, keepers, this::archived, options.limits(), parsing, new VertxLoops(vertx));
         return new Backend(ingest, reads, this::foldNow, health);
+    }
+
+    /**
+     * An implementation of each of {@link #CALLS}.
+     *
+     * @param shards all shards of the cluster
+     * @param number the number of this one
+     */
+    public Map<Class<?>, Object> calls(Shards shards, int number) {
+        return Map.of(ShardReads.class, new LocalReads(streams, reads, new VertxLoops(vertx)));
     }
 
     public Streams streams() {

@@ -102,8 +102,7 @@ final class EdgeFixture implements AutoCloseable {
         port = edge.port();
     }
 
-    private HttpEdge newEdge(
-            Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
+    HttpEdge newEdge(Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
         return new HttpEdge(
                 vertx,
                 new Backend(ingest, reads, folds, () -> checks),

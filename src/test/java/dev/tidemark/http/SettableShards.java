@@ -11,9 +11,20 @@ final class SettableShards implements ShardMap {
     volatile @Nullable String url;
     volatile boolean here;
     volatile boolean dead;
+    volatile boolean takesCalls = true;
 
     void moveTo(int port) {
         url = "http://127.0.0.1:" + port;
+    }
+
+    @Override
+    public boolean takesCalls(int shard) {
+        return takesCalls;
+    }
+
+    @Override
+    public @Nullable String clientUrl(int shard) {
+        return null;
     }
 
     @Override

@@ -171,6 +171,32 @@ public final class ChunkBuilder {
         end(flags, before > 0 ? slabLength : at - 1 - length, length, jsonStart, at);
     }
 
+    /** Everything about an event that isn't in the slab. */
+    public record Row(
+            int stripe,
+            Position id,
+            Position entry,
+            long ordinal,
+            long time,
+            String type,
+            @Nullable EventExtras extras,
+            boolean late,
+            boolean provisional,
+            boolean lineBreaks) {}
+
+    /** Adds an event whose JSON object is written already. In {@code source}, the payload lies inside that object or before it. */
+    public void addCopied(Row row, byte[] source, int payloadStart, int payloadLength, int jsonStart, int jsonLength) {
+        int before = payloadStart < jsonStart ? payloadLength : 0;
+        begin(row.stripe, row.id, row.entry, row.ordinal, row.time, row.type, row.extras, before + jsonLength);
+        int json = slabLength + before;
+        System.arraycopy(source, payloadStart, columns.slab, slabLength, before);
+        System.arraycopy(source, jsonStart, columns.slab, json, jsonLength);
+        int flags = (row.late ? Columns.LATE : 0)
+                | (row.provisional ? Columns.PROVISIONAL : 0)
+                | (row.lineBreaks ? Columns.LINE_BREAKS : 0);
+        end(flags, slabLength + Math.max(0, payloadStart - jsonStart), payloadLength, json, json + jsonLength);
+    }
+
     /** Makes room for an event, and writes everything about it that isn't in the slab. */
     private void begin(
             int stripe,

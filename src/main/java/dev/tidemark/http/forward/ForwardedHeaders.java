@@ -67,6 +67,11 @@ final class ForwardedHeaders {
         to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, exchange.peer.identity());
     }
 
+    /** Writes the headers of a request that this node sends for itself. */
+    void writeOwn(MultiMap to) {
+        to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, "node#0");
+    }
+
     /** Takes a request of another node as one of that node's client. Refuses all that don't come from a node of this cluster. */
     void accept(Exchange exchange) {
         String shown = exchange.request.getHeader(SECRET);

@@ -7,6 +7,7 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -36,14 +37,26 @@ public final class Front {
      * @param holdMs time for which a request waits while nobody serves its shard
      * @param ownUrl address of this node for clients
      * @param forNodes true if this edge listens for other nodes, and not for clients
+     * @param calls answers the links of other nodes; null if there are none
      */
     public record Options(
-            ShardMap shards, String secret, NodeTrust trust, long holdMs, String ownUrl, boolean forNodes) {}
+            ShardMap shards,
+            String secret,
+            NodeTrust trust,
+            long holdMs,
+            String ownUrl,
+            boolean forNodes,
+            @Nullable LinkedShards calls) {
+        public Options(ShardMap shards, String secret, NodeTrust trust, long holdMs, String ownUrl, boolean forNodes) {
+            this(shards, secret, trust, holdMs, ownUrl, forNodes, null);
+        }
+    }
 
     private final Options options;
     private final ShardMap shards;
     private final NodeConnections nodes;
     private final ForwardedHeaders headers;
+    private final LinkRoute links;
     private final int bodyBytesMax;
 
     /** Forwarded subscriptions. */
@@ -58,6 +71,7 @@ public final class Front {
         headers = new ForwardedHeaders(options.secret());
         nodes = new NodeConnections(
                 vertx, shards, headers, options.trust(), http.timeouts().idleMs(), clock);
+        links = new LinkRoute(options.calls());
         bodyBytesMax = http.limits().bodyBytesMax();
     }
 
@@ -65,6 +79,9 @@ public final class Front {
     public boolean takes(Exchange exchange) {
         if (options.forNodes()) {
             headers.accept(exchange);
+            if (links.takes(exchange)) {
+                return true;
+            }
         }
         if (exchange.target.path().equals("/v1/streams") && exchange.onlyReads()) {
             return takesList(exchange);
@@ -183,8 +200,9 @@ public final class Front {
         List.copyOf(followers).forEach(ForwardedRequest::end);
     }
 
-    /** Cuts the forwarded subscriptions that are still there. */
+    /** Cuts the forwarded subscriptions that are still there, and the links of other nodes. */
     public void kill() {
+        links.kill();
         List.copyOf(followers).forEach(ForwardedRequest::cut);
     }
 }

@@ -1,0 +1,70 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.remote.Dialer;
+import dev.tidemark.remote.LinkSocket;
+import dev.tidemark.remote.ShardPlaces;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.RequestOptions;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.net.ConnectException;
+
+/** Opens links: asks a node's port for other nodes to switch protocols, with the secret and the trust of a forwarded request. Any thread. */
+public final class LinkDialer implements Dialer {
+    private static final int CONNECT_MS = 1_000;
+
+    /** Longest wait for the answer. The link gives up sooner if the node is dead. */
+    private static final long ANSWER_MS = 60_000;
+
+    private final HttpClient client;
+    private final ShardPlaces shards;
+    private final ForwardedHeaders headers;
+
+    /** @param secret {@code cluster.secret} */
+    public LinkDialer(Vertx vertx, ShardPlaces shards, String secret, NodeTrust trust) {
+        this.shards = shards;
+        headers = new ForwardedHeaders(secret);
+        HttpClientOptions options =
+                new HttpClientOptions().setConnectTimeout(CONNECT_MS).setTcpKeepAlive(true);
+        trust.apply(options);
+        client = vertx.createHttpClient(options);
+    }
+
+    @Override
+    public Future<LinkSocket> dial(String url) {
+        return client.request(new RequestOptions().setAbsoluteURI(url).setURI(LinkRoute.PATH))
+                .onFailure(failure -> {
+                    if (failure instanceof ConnectException
+                            && String.valueOf(failure.getMessage()).contains("refused")) {
+                        shards.refused(url);
+                    }
+                })
+                .compose(this::upgrade);
+    }
+
+    private Future<LinkSocket> upgrade(HttpClientRequest request) {
+        request.connection().exceptionHandler(NodeConnections::broke);
+        headers.writeOwn(request.headers());
+        return request.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
+                .putHeader(HttpHeaders.UPGRADE, LinkRoute.PROTOCOL)
+                .exceptionHandler(NodeConnections::broke)
+                .idleTimeout(ANSWER_MS)
+                .connect()
+                .compose(LinkDialer::socket)
+                .onFailure(failure -> request.connection().close());
+    }
+
+    private static Future<LinkSocket> socket(HttpClientResponse answer) {
+        answer.exceptionHandler(NodeConnections::broke);
+        if (answer.statusCode() != 101) {
+            return Future.failedFuture("it refuses a link with status " + answer.statusCode());
+        }
+        return Future.succeededFuture(new LinkSocket(
+                answer.netSocket(), ((ConnectionBase) answer.request().connection()).channel()));
+    }
+}

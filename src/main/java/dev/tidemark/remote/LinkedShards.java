@@ -1,0 +1,227 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.remote.link.IncomingLink;
+import dev.tidemark.remote.link.OutgoingLink;
+import dev.tidemark.remote.wire.Frames;
+import dev.tidemark.remote.wire.Operation;
+import dev.tidemark.remote.wire.Operations;
+import dev.tidemark.remote.wire.WireIn;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The shards as a node of a cluster reaches them: its own directly, and the others over one link to each node. Any thread. */
+public final class LinkedShards implements Shards {
+    private static final @Nullable Object[] NO_ARGUMENTS = {};
+
+    public final LinkFigures figures = new LinkFigures();
+
+    private final Vertx vertx;
+    private final Ports ports;
+    private final ShardPlaces places;
+    private final Operations operations;
+    private final CallerContext callers;
+
+    /** For each interface, the proxies of all shards. */
+    private final Map<Class<?>, List<Object>> proxies = new HashMap<>();
+
+    private final Map<String, OutgoingLink> links = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    /**
+     * @param served the shards that are here at each moment
+     * @param holdMs {@code cluster.hold}
+     */
+    public record Ports(
+            ShardPlaces places, Map<Integer, ServedShard> served, Dialer dialer, long holdMs, Clock clock) {}
+
+    /**
+     * @param interfaces all that can be called
+     * @throws IllegalArgumentException naming a method or a type that can't go over a link
+     */
+    public LinkedShards(Vertx vertx, List<Class<?>> interfaces, Ports ports) {
+        this.vertx = vertx;
+        this.ports = ports;
+        places = ports.places();
+        operations = new Operations(interfaces);
+        callers = CallerContext.of(vertx);
+        for (Class<?> calls : interfaces) {
+            proxies.put(
+                    calls,
+                    IntStream.range(0, places.shards())
+                            .mapToObj(shard -> proxy(shard, calls))
+                            .toList());
+        }
+    }
+
+    @Override
+    public int count() {
+        return places.shards();
+    }
+
+    @Override
+    public <T> T at(int shard, Class<T> calls) {
+        List<Object> known = proxies.get(calls);
+        if (known == null) {
+            throw new IllegalArgumentException(calls + " isn't registered; allowed are " + proxies.keySet());
+        }
+        return calls.cast(known.get(shard));
+    }
+
+    private Object proxy(int shard, Class<?> calls) {
+        Object identity = new Object();
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            Operation operation = operations.of(method);
+            if (operation != null) {
+                return call(new Frames.Call(shard, operation, arguments == null ? NO_ARGUMENTS : arguments));
+            }
+            return method.isDefault()
+                    ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                    : method.invoke(identity, arguments);
+        };
+        return Proxy.newProxyInstance(calls.getClassLoader(), new Class<?>[] {calls}, handler);
+    }
+
+    // ---- calls of this node
+
+    private Future<Object> call(Frames.Call call) {
+        Context caller = vertx.getOrCreateContext();
+        Promise<Object> result = callers.promise();
+        attempt(call)
+                .onComplete(
+                        result::complete,
+                        failure -> new ShardCall(
+                                        call.shard(),
+                                        () -> attempt(call),
+                                        ports.holdMs(),
+                                        loopOf(caller),
+                                        ports.clock(),
+                                        result)
+                                .failed(failure));
+        return result.future();
+    }
+
+    private EventLoop loopOf(Context caller) {
+        return new EventLoop() {
+            @Override
+            public void post(Runnable task) {
+                caller.runOnContext(here -> task.run());
+            }
+
+            @Override
+            public Runnable schedule(long delayMs, Runnable task) {
+                long timer = vertx.setTimer(delayMs, due -> post(task));
+                return () -> vertx.cancelTimer(timer);
+            }
+        };
+    }
+
+    /** Fails with a problem if that is the answer, and with anything else if the call should be repeated. */
+    private Future<?> attempt(Frames.Call call) {
+        int shard = call.shard();
+        if (places.isHere(shard)) {
+            return here(call);
+        }
+        if (closed) {
+            return Future.failedFuture(Problem.unavailable(Problem.Stored.UNKNOWN, "this node stops"));
+        }
+        String url = places.url(shard);
+        if (url == null) {
+            return Future.failedFuture("it has no owner");
+        }
+        if (!places.takesCalls(shard)) {
+            return Future.failedFuture(Problem.unavailable(
+                    Problem.Stored.NO,
+                    "shard " + shard + " is on the node " + url
+                            + ", whose version takes no calls from other nodes; upgrade that node"));
+        }
+        try {
+            return link(url)
+                    .call(Frames.call(shard, call.operation(), call.arguments()))
+                    .compose(answer -> read(answer, call.operation()));
+        } catch (RuntimeException unsendable) {
+            return Future.failedFuture(ServedShard.problem(unsendable));
+        }
+    }
+
+    private Future<Object> read(byte[] answer, Operation operation) {
+        if (Frames.isAway(answer)) {
+            places.outdated();
+            return Future.failedFuture(ServedShard.AWAY);
+        }
+        WireIn in = new WireIn(answer);
+        try {
+            return Future.succeededFuture(Frames.readResult(in, operation));
+        } catch (RuntimeException | OutOfMemoryError failure) {
+            return Future.failedFuture(ServedShard.problem(failure));
+        } finally {
+            figures.payloads.add(in.payloads());
+        }
+    }
+
+    private OutgoingLink link(String url) {
+        OutgoingLink known = links.get(url);
+        if (known != null && !known.isBroken()) {
+            return known;
+        }
+        // Nodes come and go, and each may have a new address.
+        links.forEach((other, link) -> {
+            if (link.isBroken() || places.isDead(other)) {
+                links.remove(other, link);
+                link.close();
+            }
+        });
+        return links.computeIfAbsent(url, to -> {
+            Context own = ((VertxInternal) vertx).createEventLoopContext();
+            OutgoingLink link = new OutgoingLink(own, to, places, figures, ports.clock());
+            link.dial(ports.dialer());
+            return link;
+        });
+    }
+
+    /** Cuts the links to other nodes. Calls to these fail from now on. */
+    public Future<Void> close() {
+        closed = true;
+        links.values().forEach(OutgoingLink::close);
+        return Future.succeededFuture();
+    }
+
+    // ---- calls to the shards of this node
+
+    /** A shard refuses some calls before it is known to have left, so a failure counts only if the shard is still here. */
+    private Future<?> here(Frames.Call call) {
+        ServedShard shard = ports.served().get(call.shard());
+        if (shard == null || !places.isHere(call.shard())) {
+            return Future.failedFuture(ServedShard.AWAY);
+        }
+        return shard.call(call.operation(), call.arguments(), callers)
+                .recover(failure -> Future.failedFuture(
+                        failure instanceof ServedShard.Away || !places.isHere(call.shard())
+                                ? ServedShard.AWAY
+                                : ServedShard.problem(failure)));
+    }
+
+    /**
+     * Answers the calls that another node sends over a connection. Called on the connection's context.
+     *
+     * @param stop cuts the connection when it completes
+     * @return completes when the connection has ended
+     */
+    public Future<Void> answer(LinkSocket socket, Future<?> stop) {
+        return new IncomingLink(vertx.getOrCreateContext(), socket, operations, this::here, figures).run(stop);
+    }
+}

@@ -1,0 +1,77 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.remote.wire.Operation;
+import dev.tidemark.runtime.CallerContext;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The calls that a shard takes while this node serves it. Any thread. */
+public final class ServedShard {
+    /** The failure of a call whose shard isn't here, or has left before it answered. */
+    @SuppressWarnings("StaticAssignmentOfThrowable") // it has no stack trace
+    public static final Away AWAY = new Away();
+
+    private final Map<Class<?>, Object> calls;
+
+    /** The results that callers wait for. */
+    private final Set<Promise<?>> open = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean left;
+
+    /** See {@link #AWAY}. */
+    public static final class Away extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private Away() {
+            super("its owner has changed", null, false, false);
+        }
+    }
+
+    /** @param calls an implementation of each registered interface */
+    public ServedShard(Map<Class<?>, Object> calls) {
+        this.calls = Map.copyOf(calls);
+    }
+
+    /** A failure as callers get it. */
+    public static Problem problem(Throwable failure) {
+        return failure instanceof Problem problem
+                ? problem
+                : new Problem(Problem.Kind.INTERNAL, "a call to a shard failed; see the log of its node")
+                        .causedBy(failure);
+    }
+
+    /** Ends the calls under way, because a shard that stops may never answer them. */
+    public void leave() {
+        left = true;
+        open.forEach(result -> result.tryFail(AWAY));
+    }
+
+    /** Runs a call. The result comes on the caller's context. */
+    Future<?> call(Operation operation, @Nullable Object[] arguments, CallerContext callers) {
+        Object target = calls.get(operation.owner());
+        if (target == null) {
+            return Future.failedFuture(
+                    new Problem(Problem.Kind.NOT_IMPLEMENTED, "the shard doesn't take " + operation.name()));
+        }
+        Future<?> called = operation.invoke(target, arguments);
+        Promise<Object> result = callers.promise();
+        if (!called.isComplete()) {
+            open.add(result);
+        }
+        called.onComplete(done -> {
+            open.remove(result);
+            var unused =
+                    done.succeeded() ? result.tryComplete(done.result()) : result.tryFail(left ? AWAY : done.cause());
+        });
+        if (left) {
+            open.remove(result);
+            result.tryFail(AWAY);
+        }
+        return result.future();
+    }
+}

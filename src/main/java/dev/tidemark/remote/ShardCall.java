@@ -1,0 +1,57 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.function.Supplier;
+
+/** Repeats a call that hasn't reached its shard, until the shard answers or {@code cluster.hold} is over. Runs on the caller's context. */
+final class ShardCall {
+    private static final long PAUSE_MS_MIN = 10;
+
+    /** Thousands of long polls may wait for one shard. */
+    private static final long PAUSE_MS_MAX = 80;
+
+    private final int shard;
+    private final Supplier<Future<?>> attempt;
+    private final EventLoop loop;
+    private final Clock clock;
+    private final Promise<Object> result;
+    private final long untilNs;
+
+    private long pauseMs = PAUSE_MS_MIN;
+
+    /**
+     * A call whose first attempt has just failed.
+     *
+     * @param attempt fails with a {@link Problem} if that is the answer, and with anything else if the shard wasn't reached
+     */
+    ShardCall(
+            int shard, Supplier<Future<?>> attempt, long holdMs, EventLoop loop, Clock clock, Promise<Object> result) {
+        this.shard = shard;
+        this.attempt = attempt;
+        this.loop = loop;
+        this.clock = clock;
+        this.result = result;
+        untilNs = clock.monotonicNs() + holdMs * 1_000_000;
+    }
+
+    /** Decides after the pause, because this process may stand still for much longer. */
+    void failed(Throwable failure) {
+        if (failure instanceof Problem) {
+            result.fail(failure);
+            return;
+        }
+        loop.schedule(pauseMs, () -> {
+            if (clock.monotonicNs() - untilNs < 0) {
+                attempt.get().onComplete(result::complete, this::failed);
+            } else {
+                result.fail(Problem.unavailable(
+                        Problem.Stored.UNKNOWN, "no node serves shard " + shard + " now: " + failure.getMessage()));
+            }
+        });
+        pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs);
+    }
+}

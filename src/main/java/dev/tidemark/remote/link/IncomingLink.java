@@ -1,0 +1,148 @@
+package dev.tidemark.remote.link;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkSocket;
+import dev.tidemark.remote.ServedShard;
+import dev.tidemark.remote.wire.Frames;
+import dev.tidemark.remote.wire.Operations;
+import dev.tidemark.remote.wire.WireOut;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The answering end of a link. While the other node doesn't take its answers, no further call begins, and nothing more is read. Owned by the
+ * socket's event loop.
+ */
+public final class IncomingLink {
+    private static final Logger LOG = LoggerFactory.getLogger(IncomingLink.class);
+
+    /** Waiting output above which no call begins. */
+    private static final long WAITING_BYTES = 1 << 20;
+
+    /** Waiting output above which the calls under way are refused instead of answered. */
+    private static final long WAITING_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
+
+    private final Context context;
+    private final FrameSocket socket;
+    private final Operations operations;
+    private final Function<Frames.Call, Future<?>> shards;
+    private final Queue<byte[]> calls = new ArrayDeque<>();
+    private final Promise<Void> closed = Promise.promise();
+
+    private int running;
+    private boolean paused;
+    private boolean turnIsDue;
+
+    /** @param shards runs a call, on this context; fails with {@link ServedShard#AWAY} if the shard isn't here */
+    public IncomingLink(
+            Context context,
+            LinkSocket socket,
+            Operations operations,
+            Function<Frames.Call, Future<?>> shards,
+            LinkFigures figures) {
+        this.context = context;
+        this.socket = new FrameSocket(socket, figures);
+        this.operations = operations;
+        this.shards = shards;
+    }
+
+    /** Answers calls until the connection ends, or {@code stop} completes. The result completes then. */
+    public Future<Void> run(Future<?> stop) {
+        socket.start(Frames.CALL_BYTES_MAX, this::arrived, this::turnSoon, closed::tryComplete);
+        stop.onComplete(stopped -> socket.cut());
+        return closed.future();
+    }
+
+    private void arrived(byte[] frame) {
+        calls.add(frame);
+        turnSoon();
+    }
+
+    private void turnSoon() {
+        if (!turnIsDue) {
+            turnIsDue = true;
+            context.runOnContext(later -> turn());
+        }
+    }
+
+    /** Begins the calls that have come, and writes all answers that are there by then at once. */
+    private void turn() {
+        while (!calls.isEmpty() && hasRoom()) {
+            begin(calls.remove());
+        }
+        turnIsDue = false;
+        socket.flush();
+        if (!calls.isEmpty() && hasRoom()) {
+            turnSoon();
+        }
+        if (paused == calls.isEmpty()) {
+            paused = !paused;
+            if (paused) {
+                socket.pause();
+            } else {
+                socket.resume();
+            }
+        }
+    }
+
+    private boolean hasRoom() {
+        return socket.isOpen() && socket.waitingBytes() < WAITING_BYTES && running <= OutgoingLink.CALLS_MAX;
+    }
+
+    private void begin(byte[] frame) {
+        if (Frames.isPing(frame)) {
+            socket.add(Frames.ping());
+            return;
+        }
+        int id = Frames.id(frame);
+        Frames.Call call;
+        try {
+            call = Frames.readCall(frame, operations);
+        } catch (Problem unknown) {
+            socket.add(Frames.failure(id, unknown));
+            return;
+        }
+        running++;
+        shards.apply(call).onComplete(done -> {
+            running--;
+            if (socket.isOpen()) {
+                socket.add(answer(id, call, done));
+                turnSoon();
+            }
+        });
+    }
+
+    private WireOut answer(int id, Frames.Call call, AsyncResult<?> done) {
+        if (done.cause() instanceof ServedShard.Away) {
+            return Frames.away(id);
+        }
+        if (socket.waitingBytes() > WAITING_BYTES_MAX) {
+            return Frames.failure(id, Problem.overloaded("too many answers wait for the node that asks"));
+        }
+        try {
+            return done.succeeded()
+                    ? Frames.result(id, call.operation(), done.result())
+                    : Frames.failure(id, problem(call, done.cause()));
+        } catch (RuntimeException | OutOfMemoryError unsendable) {
+            return Frames.failure(id, problem(call, unsendable));
+        }
+    }
+
+    /** A cause doesn't travel, so it goes to the log of this node. */
+    private static Problem problem(Frames.Call call, Throwable failure) {
+        Problem problem = ServedShard.problem(failure);
+        boolean grave = problem.kind() == Problem.Kind.INTERNAL || problem.kind() == Problem.Kind.DAMAGED;
+        if (grave && problem.getCause() != null) {
+            LOG.error("{} failed in shard {}", call.operation().name(), call.shard(), problem.getCause());
+        }
+        return problem;
+    }
+}

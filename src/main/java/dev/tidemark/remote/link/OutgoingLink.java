@@ -1,0 +1,230 @@
+package dev.tidemark.remote.link;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.remote.Dialer;
+import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkSocket;
+import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.wire.Frames;
+import dev.tidemark.remote.wire.WireOut;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.internal.ContextInternal;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calling end of a link: one connection to one node, for the calls of all event loops. A link that has broken stays so, and is replaced.
+ * Any thread may call. The state belongs to the link's own context.
+ */
+public final class OutgoingLink {
+    /** Most calls without an answer. Nearly all of them are long polls, one for each followed stream or member. */
+    static final int CALLS_MAX = 65_536;
+
+    /** Most bytes of calls that the other node hasn't taken. */
+    private static final long WAITING_BYTES_MAX = 32 << 20;
+
+    private static final long LOOK_MS = 100;
+
+    /** Silence after which the other node gets a ping. Long polls are answered sooner. */
+    private static final long PING_NS = 10_000_000_000L;
+
+    /** Silence after which the link is cut although the node lives: the network between the two may be lost. */
+    private static final long SILENT_NS_MAX = 60_000_000_000L;
+
+    private final Context context;
+    private final String url;
+    private final ShardPlaces places;
+    private final LinkFigures figures;
+    private final Clock clock;
+
+    /** The calls of each event loop's present turn. A list belongs to its thread. */
+    private final Map<Thread, List<Call>> turns = new ConcurrentHashMap<>();
+
+    private volatile @Nullable Throwable broken;
+
+    // Owned by the context.
+    private final Map<Integer, Promise<byte[]>> open = new HashMap<>();
+    private final List<WireOut> early = new ArrayList<>();
+    private long earlyBytes;
+    private @Nullable FrameSocket socket;
+    private int lastId;
+    private long heardNs;
+    private boolean pinged;
+    private boolean watching;
+
+    private record Call(WireOut frame, Promise<byte[]> answer) {}
+
+    /** @param context in no deployment, because the link outlives the shard that needs it first */
+    public OutgoingLink(Context context, String url, ShardPlaces places, LinkFigures figures, Clock clock) {
+        this.context = context;
+        this.url = url;
+        this.places = places;
+        this.figures = figures;
+        this.clock = clock;
+    }
+
+    /** Begins to connect. Calls wait meanwhile. */
+    public void dial(Dialer dialer) {
+        context.runOnContext(
+                here -> Future.succeededFuture(url).compose(dialer::dial).onComplete(this::connected));
+    }
+
+    public boolean isBroken() {
+        return broken != null;
+    }
+
+    /**
+     * Sends a call, together with the others of this turn of the caller's event loop.
+     *
+     * @return the frame of the answer, on the caller's context; fails with a {@link Problem} if the call is refused here, and with anything
+     *     else if the link breaks
+     */
+    public Future<byte[]> call(WireOut frame) {
+        ContextInternal caller = (ContextInternal) context.owner().getOrCreateContext();
+        Call call = new Call(frame, caller.promise());
+        if (!caller.nettyEventLoop().inEventLoop()) {
+            context.runOnContext(here -> send(List.of(call)));
+            return call.answer.future();
+        }
+        List<Call> turn = turns.computeIfAbsent(Thread.currentThread(), thread -> new ArrayList<>());
+        turn.add(call);
+        if (turn.size() == 1) {
+            caller.nettyEventLoop().execute(() -> {
+                List<Call> calls = List.copyOf(turn);
+                turn.clear();
+                ((ContextInternal) context).emit(calls, this::send);
+            });
+        }
+        return call.answer.future();
+    }
+
+    /** Breaks the link. */
+    public void close() {
+        context.runOnContext(here -> broke(new LinkBroken("this node stops")));
+    }
+
+    private void send(List<Call> calls) {
+        calls.forEach(this::add);
+        if (socket != null) {
+            socket.flush();
+        }
+        if (!watching) {
+            watch();
+        }
+    }
+
+    private void add(Call call) {
+        Throwable failure = broken;
+        if (failure != null) {
+            call.answer.fail(failure);
+            return;
+        }
+        if (open.size() >= CALLS_MAX || (socket == null ? earlyBytes : socket.waitingBytes()) > WAITING_BYTES_MAX) {
+            call.answer.fail(Problem.overloaded("too many calls wait for the node " + url + "; allowed are " + CALLS_MAX
+                    + ", and " + WAITING_BYTES_MAX + " bytes that it hasn't taken"));
+            return;
+        }
+        if (open.isEmpty()) {
+            heard();
+        }
+        do {
+            lastId = lastId == Integer.MAX_VALUE ? 1 : lastId + 1;
+        } while (open.putIfAbsent(lastId, call.answer) != null);
+        Frames.identify(call.frame, lastId);
+        figures.calls.increment();
+        if (socket == null) {
+            early.add(call.frame);
+            earlyBytes += call.frame.length();
+        } else {
+            socket.add(call.frame);
+        }
+    }
+
+    private void connected(AsyncResult<LinkSocket> dialed) {
+        if (dialed.failed()) {
+            broke(new LinkBroken(
+                    "the node " + url + " can't be reached (" + dialed.cause().getMessage() + ")"));
+            return;
+        }
+        FrameSocket made = new FrameSocket(dialed.result(), figures);
+        if (isBroken()) {
+            made.cut();
+            return;
+        }
+        socket = made;
+        early.forEach(made::add);
+        early.clear();
+        made.start(
+                Frames.ANSWER_BYTES_MAX,
+                this::answered,
+                () -> {},
+                () -> broke(new LinkBroken("the link to the node " + url + " broke")));
+        made.flush();
+    }
+
+    private void answered(byte[] frame) {
+        heard();
+        Promise<byte[]> answer = open.remove(Frames.id(frame));
+        if (answer != null) {
+            answer.complete(frame);
+        }
+    }
+
+    private void heard() {
+        heardNs = clock.monotonicNs();
+        pinged = false;
+    }
+
+    /** Looks again and again whether an answer can still come, as long as somebody waits for one. */
+    private void watch() {
+        watching = !open.isEmpty();
+        if (watching) {
+            context.owner().setTimer(LOOK_MS, timer -> {
+                look(clock.monotonicNs() - heardNs);
+                watch();
+            });
+        }
+    }
+
+    private void look(long silentNs) {
+        if (places.isDead(url)) {
+            broke(new LinkBroken("the node " + url + " is dead"));
+        } else if (silentNs >= SILENT_NS_MAX) {
+            broke(new LinkBroken("the node " + url + " doesn't answer"));
+        } else if (silentNs >= PING_NS && !pinged && socket != null) {
+            pinged = true;
+            socket.add(Frames.ping());
+            socket.flush();
+        }
+    }
+
+    private void broke(LinkBroken failure) {
+        if (isBroken()) {
+            return;
+        }
+        broken = failure;
+        if (socket != null) {
+            socket.cut();
+        }
+        List<Promise<byte[]>> unanswered = List.copyOf(open.values());
+        open.clear();
+        early.clear();
+        unanswered.forEach(answer -> answer.fail(failure));
+    }
+
+    private static final class LinkBroken extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        LinkBroken(String reason) {
+            super(reason, null, false, false);
+        }
+    }
+}
