@@ -104,8 +104,7 @@ public final class Catalog {
     }
 
     /** The same for another member, with the head's generation and choices. */
-    public CatalogEntry draftMember(StreamRecord head, int index) {
-        Membership member = new Membership(index, Membership.State.LIVE);
+    public CatalogEntry draftMember(StreamRecord head, Membership member) {
         return found(new StreamRecord(head.id(), head.settings(), head.createdMs(), false, null, 0, null, member));
     }
 

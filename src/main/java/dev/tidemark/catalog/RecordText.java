@@ -100,13 +100,7 @@ public final class RecordText {
         }
         Membership member = record.membership();
         if (member != null) {
-            json.put(
-                    "member",
-                    JsonObject.of(
-                            "index",
-                            member.index(),
-                            "state",
-                            member.state().name().toLowerCase(Locale.ROOT)));
+            json.put("member", json(member));
         }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
@@ -130,10 +124,17 @@ public final class RecordText {
                 member == null ? null : membership(member));
     }
 
+    private static JsonObject json(Membership member) {
+        JsonObject json = JsonObject.of(
+                "index", member.index(), "state", member.state().name().toLowerCase(Locale.ROOT));
+        return member.lostBelowMs() == 0 ? json : json.put("lost_below", member.lostBelowMs());
+    }
+
     private static Membership membership(JsonObject json) {
         return new Membership(
                 json.getInteger("index", 0),
-                Membership.State.valueOf(json.getString("state", "").toUpperCase(Locale.ROOT)));
+                Membership.State.valueOf(json.getString("state", "").toUpperCase(Locale.ROOT)),
+                json.getLong("lost_below", 0L));
     }
 
     private static Map<Setting, Object> settings(JsonObject json) {

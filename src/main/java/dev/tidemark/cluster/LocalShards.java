@@ -7,11 +7,14 @@ import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.remote.ServedShard;
-import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.spread.LocalMembers;
+import dev.tidemark.spread.MemberCalls;
+import dev.tidemark.spread.SpreadPorts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -75,7 +78,7 @@ public final class LocalShards implements ShardHost {
     private final Map<Integer, ServedShard> called = new ConcurrentHashMap<>();
 
     /** All shards of the cluster; null if the shards here take no calls. */
-    private volatile @Nullable Shards cluster;
+    private volatile @Nullable SpreadPorts cluster;
 
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
@@ -142,15 +145,24 @@ public final class LocalShards implements ShardHost {
     }
 
     /** Lets the shards take calls, and call the others. Comes before any shard starts. */
-    public void join(Shards all) {
+    public void join(SpreadPorts all) {
         cluster = all;
     }
 
+    /** The members of spread streams in a shard; null unless it is served here. Any thread. */
+    public @Nullable LocalMembers members(int number) {
+        ServedShard shard = called.get(number);
+        return shard == null ? null : (LocalMembers) shard.own(MemberCalls.class);
+    }
+
     private void serve(int number, HostedShard server) {
-        served.put(number, server.shard().backend(settings.health(server)));
-        Shards all = cluster;
-        if (all != null) {
-            called.put(number, new ServedShard(server.shard().calls(all, number)));
+        SpreadPorts all = cluster;
+        if (all == null) {
+            served.put(number, server.shard().backend(settings.health(server)));
+        } else {
+            Shard.InCluster parts = server.shard().serve(number, all, settings.health(server));
+            called.put(number, new ServedShard(parts.calls()));
+            served.put(number, parts.backend());
         }
     }
 

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 
 /**
@@ -141,8 +142,12 @@ public final class EventJson {
         if (provisional) {
             at = put(PROVISIONAL, target, at);
         }
-        System.arraycopy(json, afterHead, target, at, from + length - afterHead);
-        return at + from + length - afterHead;
+        int marked = afterHead + PROVISIONAL.length;
+        boolean wasMarked =
+                marked <= from + length && Arrays.equals(json, afterHead, marked, PROVISIONAL, 0, PROVISIONAL.length);
+        int rest = wasMarked ? marked : afterHead;
+        System.arraycopy(json, rest, target, at, from + length - rest);
+        return at + from + length - rest;
     }
 
     /** Writes {@code ,"data":}, which the payload must follow; returns the end. */

@@ -4,13 +4,13 @@ import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.BodyOptions;
-import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
@@ -18,15 +18,15 @@ import java.util.List;
 
 /** {@code POST /v1/streams/{stream}/events}: appends events. */
 final class AppendRoute {
-    private static final List<String> PARAMETERS = List.of("ack", "ids", "late", "split", "cloudevent");
+    private static final List<String> PARAMETERS = List.of("ack", "ids", "late", "split", "cloudevent", "member");
 
-    private final Ingest ingest;
+    private final Backend backend;
     private final Limits limits;
     private final HttpFigures figures;
     private final Clock clock;
 
-    AppendRoute(Ingest ingest, Limits limits, HttpFigures figures, Clock clock) {
-        this.ingest = ingest;
+    AppendRoute(Backend backend, Limits limits, HttpFigures figures, Clock clock) {
+        this.backend = backend;
         this.limits = limits;
         this.figures = figures;
         this.clock = clock;
@@ -51,6 +51,7 @@ final class AppendRoute {
         String contentEncoding = encodings.isEmpty() ? null : String.join(", ", encodings);
         BodyOptions options = BodyOptions.of(
                 parameters.flag("split", false), parameters.flag("cloudevent", false), exchange.request.headers());
+        int member = (int) parameters.number("member", exchange.member, 0, Setting.STRIPES_MAX - 1);
         exchange.body.collect("limits.body_bytes", limits.bodyBytesMax(), (body, share) -> {
             AppendRequest request = new AppendRequest(
                     name,
@@ -65,14 +66,21 @@ final class AppendRoute {
                     exchange.peer.identity(),
                     archived,
                     mayImport,
-                    options);
+                    options,
+                    member);
             append(exchange, request, ids);
         });
     }
 
     private void append(Exchange exchange, AppendRequest request, boolean ids) {
         long beganNs = clock.monotonicNs();
-        Future<AppendResult> result = ingest.append(request).onComplete(done -> exchange.body.release());
+        Future<AppendResult> begun = request.member() == AppendRequest.WHOLE
+                ? backend.ingest().append(request)
+                : Future.succeededFuture()
+                        .compose(now -> backend.of(request.name(), request.member())
+                                .ingest()
+                                .append(request));
+        Future<AppendResult> result = begun.onComplete(done -> exchange.body.release());
         exchange.on(result, stored -> {
             (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
             int status = stored.duplicate() ? 200 : 201;

@@ -1,8 +1,63 @@
 package dev.tidemark.http;
 
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.spread.Spread;
+import dev.tidemark.spread.SpreadMap;
+import dev.tidemark.stream.LiveStream;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/** The parts that answer requests: those of a server, of one shard, or of all shards of a node. */
-public record Backend(Ingest ingest, Reads reads, FoldRequests folds, Health health) {}
+/**
+ * The parts that answer requests: those of a server, of one shard, or of all shards of a node.
+ *
+ * @param spreading null except for a node
+ */
+public record Backend(
+        Ingest ingest,
+        Reads reads,
+        FoldRequests folds,
+        Health health,
+        @Nullable Spreading spreading) {
+    public Backend(Ingest ingest, Reads reads, FoldRequests folds, Health health) {
+        this(ingest, reads, folds, health, null);
+    }
+
+    /**
+     * A node's way to the members of spread streams.
+     *
+     * @param served the shards that are on the node at each moment
+     */
+    public record Spreading(SpreadMap map, ShardMap shards, Map<Integer, Backend> served) {}
+
+    /** The parts that answer a request: those of one member if the request names one. */
+    public Backend of(StreamName name, Parameters parameters) {
+        return parameters.text(MemberRoutes.MEMBER) == null
+                ? this
+                : of(name, (int) parameters.number(MemberRoutes.MEMBER, 0, 0, Setting.STRIPES_MAX - 1));
+    }
+
+    /** The parts that answer for a member on this node, as for a whole stream. */
+    Backend of(StreamName name, int member) {
+        if (spreading == null) {
+            throw Spread.isNot(name);
+        }
+        int shard = spreading.map.shardOf(name, member);
+        Backend here = spreading.served.get(shard);
+        if (here == null) {
+            throw Problem.unavailable(
+                    Problem.Stored.NO, "shard " + shard + " has just left this node; nothing was stored");
+        }
+        LiveStream stream = spreading.map.member(name, member);
+        if (stream == null || !Objects.requireNonNull(stream.membership()).isLive()) {
+            throw Problem.notFound(
+                    "there is no spread stream '" + Problem.quote(name.value()) + "' with a member " + member);
+        }
+        return here;
+    }
+}

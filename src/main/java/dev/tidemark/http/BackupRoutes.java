@@ -7,7 +7,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamCopy;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -18,23 +17,24 @@ import java.util.List;
  * event, packed. The command {@code tidemark backup} checks and stores both, so the server needs no access to the backup.
  */
 final class BackupRoutes {
-    private final Reads reads;
+    private final Backend backend;
 
-    BackupRoutes(Reads reads) {
-        this.reads = reads;
+    BackupRoutes(Backend backend) {
+        this.backend = backend;
     }
 
-    void record(Exchange exchange, StreamName name) {
+    void record(Exchange exchange, StreamName name, Backend part) {
         exchange.on(
-                reads.copy(name, Position.ZERO).compose(StreamCopy::record),
+                part.reads().copy(name, Position.ZERO).compose(StreamCopy::record),
                 record -> exchange.answer(200, ContentType.JSON, Buffer.buffer(record)));
     }
 
     void segment(Exchange exchange, StreamName name) {
-        String after = Parameters.of(exchange.target.query(), List.of("after")).text("after");
+        Parameters parameters = Parameters.of(exchange.target.query(), List.of("after", "member"));
+        String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                reads.copy(name, from),
+                backend.of(name, parameters).reads().copy(name, from),
                 copy -> exchange.on(copy.next(), first -> {
                     if (first.length == 0) {
                         exchange.empty(204);

@@ -17,6 +17,7 @@ import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketServerExtensionHandler;
@@ -62,6 +63,7 @@ public final class HttpEdge extends VerticleBase {
     private final Admission admission;
     private final FollowRoutes follow;
     private final Routes routes;
+    private final @Nullable SpreadMap spreads;
     private final Front.@Nullable Options cluster;
     private final IdentityHashMap<HttpConnection, ClientConnection> peers = new IdentityHashMap<>();
 
@@ -95,6 +97,7 @@ public final class HttpEdge extends VerticleBase {
         this.connections = connections;
         this.access = access;
         this.limits = limits;
+        spreads = backend.spreading() == null ? null : backend.spreading().map();
         admission = new Admission(options);
         follow = new FollowRoutes(backend.reads(), limits, options, clock);
         routes = new Routes(vertx, backend, follow, options.limits(), figures, clock);
@@ -116,7 +119,7 @@ public final class HttpEdge extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        front = cluster == null ? null : new Front(vertx, cluster, options, clock);
+        front = cluster == null ? null : new Front(vertx, cluster, options, spreads, routes::handle, clock);
         HttpServer starting = vertx.createHttpServer(serverOptions());
         server = starting;
         starting.connectionHandler(this::connected);

@@ -19,6 +19,7 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Future;
 import io.vertx.core.internal.buffer.BufferInternal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -28,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Routes for events: the newest ones, a range, the exact bytes of one event. */
 final class ReadRoutes {
-    private static final List<String> TAIL_PARAMETERS = List.of("n", "view", "control");
+    private static final List<String> TAIL_PARAMETERS = List.of("n", "view", "control", "member", "keys", "between");
     private static final List<String> RANGE_PARAMETERS =
-            List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control");
+            List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member");
     /** Largest tail that is written whole, so that its events can go. */
     private static final int WHOLE_BYTES_MAX = 256 << 10;
     /** Room for what stands around the events of a tail. */
@@ -38,14 +39,16 @@ final class ReadRoutes {
     /** Number of fields that an error names. */
     private static final int NAMES_SHOWN = 50;
 
-    private final Reads reads;
+    private final Backend backend;
+    private final MemberRoutes members;
     private final FollowRoutes follow;
     private final Limits limits;
     /** Buffer for building tails, one after the other. A new array for each answer would have to be zeroed first. */
     private final JsonOut scratch = new JsonOut(FRAME_BYTES);
 
-    ReadRoutes(Reads reads, FollowRoutes follow, Limits limits) {
-        this.reads = reads;
+    ReadRoutes(Backend backend, MemberRoutes members, FollowRoutes follow, Limits limits) {
+        this.backend = backend;
+        this.members = members;
         this.follow = follow;
         this.limits = limits;
     }
@@ -58,14 +61,44 @@ final class ReadRoutes {
         View view = parameters.view();
         boolean control = parameters.flag("control", true);
         boolean lines = Accept.of(exchange.request.getHeader("accept")) == Accept.NDJSON;
+        if (isPhase(exchange, name, parameters, n)) {
+            return;
+        }
+        Reads reads = backend.of(name, parameters).reads();
         exchange.on(reads.tail(name, n, view, limits.pageBytesMax()), tail -> {
             long bytes = EventWriter.arrayBytes(tail.events());
+            Seam known = tail.seam();
             if (lines) {
                 exchange.inTurn(bytes, () -> tailLines(exchange, tail, bytes, control));
             } else {
-                exchange.on(reads.seam(name), seam -> exchange.inTurn(bytes, () -> tail(exchange, tail, bytes, seam)));
+                exchange.on(
+                        known == null ? reads.seam(name) : Future.succeededFuture(known),
+                        seam -> exchange.inTurn(bytes, () -> tail(exchange, tail, bytes, seam)));
             }
         });
+    }
+
+    /** Answers a client that reads the tail of a spread stream itself; false for other requests. */
+    private boolean isPhase(Exchange exchange, StreamName name, Parameters parameters, int n) {
+        String between = parameters.text("between");
+        boolean keys = parameters.flag("keys", false);
+        if ((keys || between != null)
+                && (parameters.view() != View.LIVE
+                        || (between != null && (keys || parameters.text("member") != null)))) {
+            throw Problem.badParameter(
+                    keys ? "keys" : "between",
+                    "'keys' and 'between' are for the live view, and 'between' goes without 'keys' and 'member'");
+        }
+        if (keys) {
+            members.keys(exchange, name, parameters, n);
+        } else if (between != null) {
+            members.between(exchange, name, between);
+        } else {
+            return parameters.view() == View.LIVE
+                    && parameters.text("member") == null
+                    && members.namesOwners(exchange, name);
+        }
+        return true;
     }
 
     private void tail(Exchange exchange, TailAnswer tail, long bytes, Seam seam) {
@@ -83,7 +116,7 @@ final class ReadRoutes {
     }
 
     private static JsonOut tailEnd(TailAnswer tail, Seam seam, JsonOut json) {
-        json.ascii("],\"complete\":").bool(tail.complete());
+        json.ascii("],\"complete\":").bool(tail.complete()).missingMembers(seam);
         if (tail.behind() > 0) {
             json.ascii(",\"behind\":").number(tail.behind());
         }
@@ -94,7 +127,11 @@ final class ReadRoutes {
     private static void tailLines(Exchange exchange, TailAnswer tail, long bytes, boolean control) {
         JsonOut end = new JsonOut(control ? 128 : 0);
         if (control) {
-            ReadAnswer.endLine(tail.cursor(), tail.complete(), null, end);
+            ReadAnswer.endFields(tail.cursor(), tail.complete(), end);
+            if (tail.seam() != null) {
+                end.missingMembers(tail.seam());
+            }
+            end.ascii("}\n");
         }
         JsonOut start = new JsonOut((int) Math.min(bytes + end.length(), WHOLE_BYTES_MAX));
         new LargeTail(exchange, new EventIterator(tail.events(), false), Accept.NDJSON, end).start(start, bytes);
@@ -162,7 +199,14 @@ final class ReadRoutes {
                 parameters.choice("order", "asc", "asc", "desc").equals("desc"),
                 parameters.view(),
                 parameters.choice("on_gap", "fail", "fail", "continue").equals("continue"));
-        new ReadAnswer(exchange, reads, name, request, form, control, limits.pageBytesMax())
+        new ReadAnswer(
+                        exchange,
+                        backend.of(name, parameters).reads(),
+                        name,
+                        request,
+                        form,
+                        control,
+                        limits.pageBytesMax())
                 .start(parameters.doubtedTime("from", "to"));
     }
 
@@ -172,7 +216,7 @@ final class ReadRoutes {
         String id = exchange.target.last("id");
         String field = Parameters.of(exchange.target.query(), List.of("field")).text("field");
         exchange.on(
-                reads.event(name, id),
+                backend.reads().event(name, id),
                 event -> exchange.inTurn(event.payload().length, () -> event(exchange, id, event, field)));
     }
 

@@ -9,7 +9,6 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.follow.FollowRoutes;
-import dev.tidemark.read.Reads;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpMethod;
@@ -35,6 +34,7 @@ final class Routes {
     private static final List<HttpMethod> METHODS =
             List.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE);
 
+    private final Backend backend;
     private final AppendRoute append;
     private final ReadRoutes read;
     private final WebFiles files = new WebFiles();
@@ -43,24 +43,25 @@ final class Routes {
     private @Nullable Exchange current;
 
     Routes(Vertx vertx, Backend backend, FollowRoutes follow, Limits limits, HttpFigures figures, Clock clock) {
-        Reads reads = backend.reads();
-        append = new AppendRoute(backend.ingest(), limits, figures, clock);
-        read = new ReadRoutes(reads, follow, limits);
+        this.backend = backend;
+        MemberRoutes members = new MemberRoutes(backend, limits);
+        append = new AppendRoute(backend, limits, figures, clock);
+        read = new ReadRoutes(backend, members, follow, limits);
         router = Router.router(vertx);
-        StreamRoutes streams = new StreamRoutes(backend.ingest(), reads, backend.folds());
+        StreamRoutes streams = new StreamRoutes(backend, members);
         HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
         ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
-        plain("seam", Right.READ, "/seam", streams::seam, HttpMethod.GET, HttpMethod.HEAD);
-        plain("audit", Right.READ, "/audit", streams::audit, HttpMethod.GET, HttpMethod.HEAD);
-        plain("fold", Right.ADMIN, "/fold", streams::fold, HttpMethod.POST);
+        ofMember("seam", Right.READ, "/seam", streams::seam, HttpMethod.GET, HttpMethod.HEAD);
+        ofMember("audit", Right.READ, "/audit", streams::audit, HttpMethod.GET, HttpMethod.HEAD);
+        ofMember("fold", Right.ADMIN, "/fold", streams::fold, HttpMethod.POST);
         ofStream("release", Right.ADMIN, "/release", streams::release, HttpMethod.POST);
-        plain("verify", Right.ADMIN, "/verify", new VerifyRoute(reads, clock)::handle, HttpMethod.POST);
-        BackupRoutes backup = new BackupRoutes(reads);
-        plain("record", Right.ADMIN, "/record", backup::record, HttpMethod.GET, HttpMethod.HEAD);
+        ofMember("verify", Right.ADMIN, "/verify", new VerifyRoute(clock)::handle, HttpMethod.POST);
+        BackupRoutes backup = new BackupRoutes(backend);
+        ofMember("record", Right.ADMIN, "/record", backup::record, HttpMethod.GET, HttpMethod.HEAD);
         ofStream("segment", Right.ADMIN, "/segment", backup::segment, HttpMethod.GET);
         plain("stream", Right.READ, "", streams::show, HttpMethod.GET, HttpMethod.HEAD);
         plain("put", Right.ADMIN, "", streams::put, HttpMethod.PUT);
@@ -97,6 +98,20 @@ final class Routes {
             var unused = Parameters.of(exchange.target.query(), List.of());
         };
         ofStream(name, needed, below, check.andThen(handler), methods);
+    }
+
+    /** A handler for a whole stream or for one of its members. */
+    private interface OfPart {
+        void handle(Exchange exchange, StreamName stream, Backend part);
+    }
+
+    /** Adds a route below a stream that takes no parameter but {@code member}. */
+    private void ofMember(String name, Right needed, String below, OfPart handler, HttpMethod... methods) {
+        BiConsumer<Exchange, StreamName> ofPart = (exchange, stream) -> handler.handle(
+                exchange,
+                stream,
+                backend.of(stream, Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER))));
+        ofStream(name, needed, below, ofPart, methods);
     }
 
     /** Adds a route below a stream. The client needs the right before anything else is looked at. */

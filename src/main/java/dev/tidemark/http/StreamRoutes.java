@@ -16,7 +16,7 @@ import dev.tidemark.ingest.StreamInfo;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
-import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.spread.Spread;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
@@ -36,12 +36,12 @@ final class StreamRoutes {
 
     private final Ingest ingest;
     private final Reads reads;
-    private final FoldRequests folds;
+    private final MemberRoutes members;
 
-    StreamRoutes(Ingest ingest, Reads reads, FoldRequests folds) {
-        this.ingest = ingest;
-        this.reads = reads;
-        this.folds = folds;
+    StreamRoutes(Backend backend, MemberRoutes members) {
+        this.members = members;
+        ingest = backend.ingest();
+        reads = backend.reads();
     }
 
     // ---- list
@@ -97,8 +97,12 @@ final class StreamRoutes {
         if (!stream.adopted().isEmpty()) {
             json.ascii(",\"adopted\":").value(stream.adopted());
         }
+        if (stream.settings().spread() > 1) {
+            json.ascii(",\"spread\":").number(stream.settings().spread());
+        }
         if (asked.succeeded()) {
             Seam seam = asked.result();
+            json.missingMembers(seam);
             json.ascii(",\"tail\":").id(seam.generation(), seam.tail());
             json.ascii(",\"watermark\":").id(seam.generation(), seam.watermark());
             if (withSeam) {
@@ -139,6 +143,10 @@ final class StreamRoutes {
             json.ascii(",\"seam\":").seam(seam);
             if (!stream.adopted().isEmpty()) {
                 json.ascii(",\"adopted\":").value(stream.adopted());
+            }
+            StreamSettings settings = stream.settings();
+            if (settings.spread() > 1) {
+                members.owners(new Spread(stream.id(), settings.spread(), settings.acceptanceWindowMs() > 0), json);
             }
             if (seam.newestFileBytes() > stream.settings().archiveMaxBytes()) {
                 json.ascii(",\"warning\":").string(tooFewBytes(stream.settings(), seam.newestFileBytes()));
@@ -221,16 +229,16 @@ final class StreamRoutes {
 
     // ---- seam, audit, fold
 
-    void seam(Exchange exchange, StreamName name) {
-        exchange.on(reads.seam(name), seam -> exchange.json(200, new JsonOut(768).seam(seam)));
+    void seam(Exchange exchange, StreamName name, Backend part) {
+        exchange.on(part.reads().seam(name), seam -> exchange.json(200, new JsonOut(768).seam(seam)));
     }
 
     /**
      * Accounts for every event that was ever appended. In each stripe {@code appended = archived + live + lost + void + pending}; otherwise
      * the stripe has {@code mismatches}.
      */
-    void audit(Exchange exchange, StreamName name) {
-        exchange.on(reads.audit(name), audit -> exchange.json(200, audited(name, audit)));
+    void audit(Exchange exchange, StreamName name, Backend part) {
+        exchange.on(part.reads().audit(name), audit -> exchange.json(200, audited(name, audit)));
     }
 
     private static JsonOut audited(StreamName name, StreamAudit audit) {
@@ -255,13 +263,13 @@ final class StreamRoutes {
         return json.ascii("]}");
     }
 
-    void fold(Exchange exchange, StreamName name) {
-        exchange.body.discard(() -> exchange.on(folds.foldNow(name), watermark -> {
+    void fold(Exchange exchange, StreamName name, Backend part) {
+        exchange.body.discard(() -> exchange.on(part.folds().foldNow(name), watermark -> {
             JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
             exchange.json(
                     200,
                     json.ascii(",\"watermark\":")
-                            .id(ingest.stream(name).id().generation(), watermark)
+                            .id(part.ingest().stream(name).id().generation(), watermark)
                             .ascii("}"));
         }));
     }

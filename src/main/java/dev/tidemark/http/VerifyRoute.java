@@ -7,7 +7,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.Verification;
 import dev.tidemark.runtime.Clock;
 
@@ -26,16 +25,14 @@ import dev.tidemark.runtime.Clock;
 final class VerifyRoute {
     private static final long PROGRESS_NS = 500_000_000;
 
-    private final Reads reads;
     private final Clock clock;
 
-    VerifyRoute(Reads reads, Clock clock) {
-        this.reads = reads;
+    VerifyRoute(Clock clock) {
         this.clock = clock;
     }
 
-    void handle(Exchange exchange, StreamName name) {
-        exchange.body.discard(() -> exchange.on(reads.verify(name), verification -> {
+    void handle(Exchange exchange, StreamName name, Backend part) {
+        exchange.body.discard(() -> exchange.on(part.reads().verify(name), verification -> {
             if (exchange.answered()) {
                 verification.stop();
             } else {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param archived true to answer only when the events are folded and forced ({@code ack=archived})
  * @param mayImport true if the client may append events under ids of their own
  * @param options how the body becomes events
+ * @param member the member of a spread stream that takes the events; {@link #WHOLE} for other streams
  */
 public record AppendRequest(
         StreamName name,
@@ -34,4 +35,7 @@ public record AppendRequest(
         String connection,
         boolean archived,
         boolean mayImport,
-        BodyOptions options) {}
+        BodyOptions options,
+        int member) {
+    public static final int WHOLE = -1;
+}

@@ -52,6 +52,16 @@ public record ProducerHeaders(
         return new Producer(text(ID, id), number(EPOCH, epoch), number(SEQ, seq));
     }
 
+    /**
+     * The member of a spread stream that takes a request with these headers.
+     *
+     * @param connection see {@link AppendRequest#connection}
+     * @throws Problem if the headers are wrong
+     */
+    public int memberAmong(int members, String connection) {
+        return StreamWriter.stripeOf(producer(), connection, members);
+    }
+
     private Problem incomplete() {
         List<String> missing = Stream.of(id == null ? ID : "", epoch == null ? EPOCH : "", seq == null ? SEQ : "")
                 .filter(header -> !header.isEmpty())

@@ -182,6 +182,7 @@ public final class StreamIngest implements Ingest {
         }
         return new StreamWriter.Request(
                 request.name(),
+                request.member(),
                 request.rescueLate()
                         ? events.stream().map(NewEvent::rescuedIfLate).toList()
                         : events,

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
@@ -63,11 +64,13 @@ final class StreamWriter {
     /**
      * A request that is known to be good. Its body isn't held any more.
      *
+     * @param member see {@link AppendRequest#member}
      * @param once makes the request exactly-once; null if nothing does
      * @param hint for the answer; null if the body gives no reason for one
      */
     record Request(
             StreamName stream,
+            int member,
             List<NewEvent> events,
             @Nullable ProducerRequest once,
             @Nullable ExpectedEnd expectedEnd,
@@ -79,6 +82,13 @@ final class StreamWriter {
     Future<AppendResult> append(Request request, BodyMemory.Share share) {
         int weight = weight(request.events(), share);
         LiveStream known = streams.find(request.stream());
+        if (request.member() != AppendRequest.WHOLE) {
+            // Only its head creates a spread stream.
+            if (known == null) {
+                throw Problem.noStream(request.stream());
+            }
+            return store(known, request, weight, 0);
+        }
         ExpectedEnd end = request.expectedEnd();
         if (known == null && end != null && !end.isStart()) {
             throw new Problem(
@@ -104,6 +114,7 @@ final class StreamWriter {
         if (stream.id().generation().isAdopted()) {
             throw stream.readOnly();
         }
+        checkMember(stream, request);
         List<NewEvent> events = request.events();
         ProducerRequest once = request.once();
         int stripe = stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
@@ -120,6 +131,28 @@ final class StreamWriter {
                                 ? streams.findOrCreate(stream.name())
                                         .compose(made -> store(made, request, weight, deletions - 1))
                                 : Future.failedFuture(failure));
+    }
+
+    /** Makes sure that the events are meant for this member, or for a whole stream. Only one member remembers a producer. */
+    private static void checkMember(LiveStream stream, Request request) {
+        Membership member = stream.membership();
+        if (member == null
+                ? request.member() != AppendRequest.WHOLE
+                : member.index() != request.member() || !member.isLive()) {
+            throw Problem.unavailable(
+                    Problem.Stored.NO,
+                    "stream '" + stream.name() + "' is just being created or deleted; nothing was stored");
+        }
+        ProducerRequest once = request.once();
+        int own = member == null || once == null
+                ? request.member()
+                : stripeOf(once.producer(), "", stream.settings().spread());
+        if (own != request.member()) {
+            throw Problem.badParameter(
+                            "member",
+                            "this producer or idempotency key belongs to member " + own + "; leave out 'member'")
+                    .with("stored", Problem.Stored.NO.text());
+        }
     }
 
     /**
@@ -158,17 +191,20 @@ final class StreamWriter {
      * The cursor behind the events of a request, which must not hide events of others. If places aren't final on arrival, the cursor's
      * position is one that the frontier had passed for certain when the last event arrived: the end of the millisecond before, less the
      * acceptance window. In the request's own stripe, everything up to the last event counts as given; in other stripes nothing more.
+     * The same holds for the members of a spread stream, as far as their clocks agree.
      */
     private static Cursor cursorBehind(LiveStream stream, int stripe, Appends.Appended appended) {
         Generation generation = stream.id().generation();
-        if (stream.settings().arrivesInOrder()) {
+        Membership member = stream.membership();
+        if (member == null && stream.settings().arrivesInOrder()) {
             return new Cursor(generation, appended.highest());
         }
         Position entry = appended.lastEntry();
         long finalMs = entry.ms() - stream.settings().acceptanceWindowMs() - 1;
         Position through = new Position(Math.max(0, finalMs), EventId.LOW_MASK);
-        List<Position> floors = new ArrayList<>(Collections.nCopies(stream.stripes(), Position.ZERO));
-        floors.set(stripe, entry);
+        int parts = member == null ? stream.stripes() : stream.settings().spread();
+        List<Position> floors = new ArrayList<>(Collections.nCopies(parts, Position.ZERO));
+        floors.set(member == null ? stripe : member.index(), entry);
         return new Cursor(generation, Position.min(through, stream.snapshot().frontier()), floors);
     }
 

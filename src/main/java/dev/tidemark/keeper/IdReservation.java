@@ -143,7 +143,7 @@ public final class IdReservation {
         Stop plain = new Stop(stoppedMs, Map.of(), true);
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (LiveStream stream : streams) {
-            if (!stream.settings().arrivesInOrder()) {
+            if (!stream.settings().arrivesInOrder() || stream.membership() != null) {
                 long windowMs = stream.settings().acceptanceWindowMs();
                 StreamSnapshot snapshot = stream.snapshot();
                 Position frontier = snapshot.isOpen()

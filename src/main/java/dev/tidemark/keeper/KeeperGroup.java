@@ -33,7 +33,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The keepers of this process. Places streams on them by hash, and takes calls from any thread to the loop that owns the stripe. */
-public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
+public final class KeeperGroup implements Keepers, Appends, SealedChunks, StripeTails {
     private final Vertx vertx;
     private final CallerContext callers;
     private final Clock clock;
@@ -138,7 +138,8 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         return (AdoptedStripe) keeper.stripe((KeeperStream) stream, 0);
     }
 
-    Future<Void> open(KeeperStream stream) {
+    @Override
+    public Future<Void> open(KeeperStream stream) {
         return callAll(stream, (keeper, stripe) -> keeper.stripe(stream, stripe).open())
                 .mapEmpty();
     }
@@ -189,8 +190,13 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         });
     }
 
-    /** Opens the acceptance window that the stream got: claimed times count from now on. */
-    Future<Void> openWindow(KeeperStream stream) {
+    @Override
+    public void reach(KeeperStream member) {
+        owner(member, 0).execute(keeper -> keeper.stripe(member, 0).reach());
+    }
+
+    @Override
+    public Future<Void> openWindow(KeeperStream stream) {
         return callAll(stream, (keeper, stripe) -> {
                     keeper.stripe(stream, stripe).openWindow();
                     return Future.succeededFuture();
@@ -203,8 +209,8 @@ public final class KeeperGroup implements Appends, SealedChunks, StripeTails {
         ((KeeperStream) stream).endWindow();
     }
 
-    /** Closes the stripes of a deleted stream; appends under way fail. */
-    Future<Void> close(KeeperStream stream) {
+    @Override
+    public Future<Void> close(KeeperStream stream) {
         return callAll(stream, (keeper, stripe) -> keeper.close(stream, stripe)).mapEmpty();
     }
 

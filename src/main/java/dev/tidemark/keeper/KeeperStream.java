@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
@@ -47,6 +48,10 @@ public final class KeeperStream implements LiveStream {
     }
 
     final CatalogEntry entry;
+
+    /** Null unless this is a member of a spread stream. */
+    public final @Nullable Siblings siblings;
+
     private final boolean createdHere;
     private final Function<KeeperStream, Future<Void>> opener;
     private final Consumer<KeeperStream> onChange;
@@ -82,6 +87,7 @@ public final class KeeperStream implements LiveStream {
             Function<KeeperStream, Future<Void>> opener,
             Consumer<KeeperStream> onChange) {
         this.entry = entry;
+        this.siblings = entry.record().membership() == null ? null : new Siblings();
         this.createdHere = createdHere;
         this.opener = opener;
         this.onChange = onChange;
@@ -108,6 +114,32 @@ public final class KeeperStream implements LiveStream {
     @Override
     public @Nullable Adoption adoption() {
         return entry.record().adoption();
+    }
+
+    @Override
+    public @Nullable Membership membership() {
+        return entry.record().membership();
+    }
+
+    @Override
+    public Position reached() {
+        return siblings == null ? Position.ZERO : siblings.reached();
+    }
+
+    /** The node in the ids that a stripe mints. A member has one stripe, and uses its own number. */
+    public int node(int stripe) {
+        Membership member = membership();
+        return member == null ? stripe : member.index();
+    }
+
+    /** True if other stripes or members have events of the same stream. */
+    public boolean isShared() {
+        return siblings != null || stripes.size() > 1;
+    }
+
+    /** The newest event that the frontier has to pass, also of other members. */
+    public Position newestOfAll() {
+        return Position.max(newest(), reached());
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
@@ -46,8 +47,8 @@ public final class StreamDirectory implements Streams {
     private static final DateTimeFormatter PAST =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    private final Catalog catalog;
-    private final KeeperGroup keepers;
+    final Catalog catalog;
+    final Keepers keepers;
     private final Function<LiveStream, Future<?>> fold;
     private final Sources sources;
     private final boolean autoCreate;
@@ -60,7 +61,7 @@ public final class StreamDirectory implements Streams {
     /** Latest time of a deleted stream's ids, if that is ahead of the clock. */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
 
-    private final Turns<StreamName> changes;
+    final Turns<StreamName> changes;
 
     /**
      * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them archived
@@ -71,7 +72,7 @@ public final class StreamDirectory implements Streams {
      */
     public StreamDirectory(
             Catalog catalog,
-            KeeperGroup keepers,
+            Keepers keepers,
             Function<LiveStream, Future<?>> fold,
             Sources sources,
             boolean autoCreate,
@@ -120,7 +121,7 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public @Nullable LiveStream find(StreamName name) {
+    public @Nullable KeeperStream find(StreamName name) {
         return streams.get(name.value());
     }
 
@@ -139,7 +140,9 @@ public final class StreamDirectory implements Streams {
                 if (found.size() == limit || !next.getKey().startsWith(prefix)) {
                     break;
                 }
-                if (!next.getKey().equals(after)) {
+                Membership member = next.getValue().membership();
+                // The head stands for a spread stream.
+                if (!next.getKey().equals(after) && (member == null || (member.isHead() && member.isLive()))) {
                     found.add(next.getValue());
                 }
             }
@@ -245,7 +248,13 @@ public final class StreamDirectory implements Streams {
     }
 
     private Future<Created> create(StreamName name, Map<Setting, ?> changed, @Nullable Adoption adoption) {
-        KeeperStream stream = stream(catalog.draft(name, changed, adoption), true);
+        return create(catalog.draft(name, changed, adoption), true);
+    }
+
+    /** @param isNew false if the stream may have had events before */
+    Future<Created> create(CatalogEntry draft, boolean isNew) {
+        KeeperStream stream = stream(draft, isNew);
+        StreamName name = stream.name();
         stream.idsFromMs = deletedAheadMs.getOrDefault(name, 0L) + 1;
         count.add(stream);
         return catalog.create(stream.entry)
@@ -256,7 +265,7 @@ public final class StreamDirectory implements Streams {
                 .onFailure(failure -> count.remove(stream));
     }
 
-    private Future<Created> update(KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
+    Future<Created> update(KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
         }
@@ -294,17 +303,26 @@ public final class StreamDirectory implements Streams {
             if (stream == null) {
                 return Future.failedFuture(Problem.noStream(name));
             }
-            return catalog.bury(stream.entry)
-                    .compose(marked -> {
-                        streams.remove(name.value());
-                        count.remove(stream);
-                        stream.deleted();
-                        remember(name, stream.newest().ms());
-                        return stream.adoption() == null ? Future.succeededFuture("") : leave(stream);
-                    })
-                    .compose(left -> keepers.close(stream).map(left))
-                    .compose(left -> catalog.remove(stream.entry).map(left));
+            // The head of a spread stream goes last.
+            return stream.membership() == null
+                    ? remove(stream)
+                    : catalog.revise(stream.entry, record -> record.in(Membership.State.DELETING))
+                            .map("");
         });
+    }
+
+    /** Deletes a stream, in the turn of its name. */
+    Future<String> remove(KeeperStream stream) {
+        return catalog.bury(stream.entry)
+                .compose(marked -> {
+                    streams.remove(stream.name().value());
+                    count.remove(stream);
+                    stream.deleted();
+                    remember(stream.name(), stream.newest().ms());
+                    return stream.adoption() == null ? Future.succeededFuture("") : leave(stream);
+                })
+                .compose(left -> keepers.close(stream).map(left))
+                .compose(left -> catalog.remove(stream.entry).map(left));
     }
 
     /** See {@link dev.tidemark.stream.TakeIn#startAnew}. */

@@ -1,5 +1,9 @@
 package dev.tidemark.read;
 
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.read.merge.ReadRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,4 +26,19 @@ public record ReadRequest(
         long limit,
         boolean descending,
         View view,
-        boolean continueOnGap) {}
+        boolean continueOnGap) {
+    /**
+     * The ends of a range.
+     *
+     * @param after exclusive
+     * @param through inclusive; {@link Position#MAX} for the tail
+     * @param fromEarliest true if the client named no start
+     * @param fromCursor true if the start is a place that a reader has reached, and not a time
+     */
+    public record Bounds(Cursor after, Position through, boolean fromEarliest, boolean fromCursor) {}
+
+    /** @throws dev.tidemark.event.id.Problem bad request naming the parameter, or generation changed */
+    public Bounds bounds(Generation generation) {
+        return ReadRange.bounds(this, generation);
+    }
+}

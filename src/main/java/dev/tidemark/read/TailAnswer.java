@@ -4,6 +4,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.StreamId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The newest N events.
@@ -12,8 +13,19 @@ import java.util.List;
  * @param complete true if these are exactly the newest min(n, available) events
  * @param behind number of entries that Redis has and that an adopted stream lacks as yet; 0 if there are none, or if nobody knows
  * @param cursor the place after the newest of them; the tail if there are none
+ * @param seam that of a spread stream, with the members whose events are left out; null for other streams
  */
-public record TailAnswer(StreamId stream, List<Slice> events, boolean complete, long behind, Cursor cursor) {
+public record TailAnswer(
+        StreamId stream,
+        List<Slice> events,
+        boolean complete,
+        long behind,
+        Cursor cursor,
+        @Nullable Seam seam) {
+    public TailAnswer(StreamId stream, List<Slice> events, boolean complete, long behind, Cursor cursor) {
+        this(stream, events, complete, behind, cursor, null);
+    }
+
     /** The same answer, marked as maybe not the newest events. */
     TailAnswer incomplete(long entriesBehind) {
         return new TailAnswer(stream, events, false, entriesBehind, cursor);

@@ -40,6 +40,13 @@ public final class LocalReads implements ShardReads {
                 : read.apply(stream);
     }
 
+    /** Runs a read by name, unless it would take a member for its whole stream. */
+    private <T> Future<T> whole(StreamName name, Supplier<Future<T>> read) {
+        LiveStream stream = streams.find(name);
+        Problem refusal = stream == null ? null : ShardReads.refusalAsWhole(stream);
+        return refusal == null ? read.get() : Future.failedFuture(refusal);
+    }
+
     @Override
     public Future<StreamState> state(StreamId id) {
         return of(id, stream -> reads.state(id.name()));
@@ -100,7 +107,7 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<Start> start(StreamName name, SubscribeRequest request) {
-        return reads.start(name, request)
+        return whole(name, () -> reads.start(name, request))
                 .map(found -> new Start(
                         found.stream().id(),
                         found.cursor(),
@@ -113,16 +120,16 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<Event> event(StreamName name, String id) {
-        return reads.event(name, id);
+        return whole(name, () -> reads.event(name, id));
     }
 
     @Override
     public Future<Long> length(StreamName name) {
-        return reads.length(name);
+        return whole(name, () -> reads.length(name));
     }
 
     @Override
     public Future<StreamAudit> audit(StreamName name) {
-        return reads.audit(name);
+        return whole(name, () -> reads.audit(name));
     }
 }

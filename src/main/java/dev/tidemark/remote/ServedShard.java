@@ -6,6 +6,7 @@ import dev.tidemark.runtime.CallerContext;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,11 @@ public final class ServedShard {
     /** @param calls an implementation of each registered interface */
     public ServedShard(Map<Class<?>, Object> calls) {
         this.calls = Map.copyOf(calls);
+    }
+
+    /** The shard's implementation of a registered interface. */
+    public <T> T own(Class<T> registered) {
+        return registered.cast(Objects.requireNonNull(calls.get(registered)));
     }
 
     /** A failure as callers get it. */

@@ -4,21 +4,24 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The reads that a shard does for any node. The shard remembers nothing between two calls, so a reader goes on at the next owner. A member of
- * a spread stream is read like an ordinary stream. A call with a {@link StreamId} fails with "not found" if the name has another generation.
+ * a spread stream is read like an ordinary stream, but only by its id: see {@link #refusalAsWhole}. A call with a {@link StreamId} fails with "not found" if the name has another generation.
  */
 public interface ShardReads {
     /** Opens a stream, and tells where it stands. */
@@ -55,6 +58,7 @@ public interface ShardReads {
      * @param gap to announce before all events; null if there is none
      * @param first to give before the events behind the cursor
      * @param parts number of the stream's stripes or members
+     * @param spread describes a spread stream, for the upstream that made this start; empty for other streams
      */
     record Start(
             StreamId stream,
@@ -63,5 +67,34 @@ public interface ShardReads {
             @Nullable Gap gap,
             List<Slice> first,
             Seam seam,
-            int parts) {}
+            int parts,
+            String spread) {
+        /** The beginning in a stream that isn't spread. */
+        public Start(
+                StreamId stream,
+                Cursor cursor,
+                boolean fromEarliest,
+                @Nullable Gap gap,
+                List<Slice> first,
+                Seam seam,
+                int parts) {
+            this(stream, cursor, fromEarliest, gap, first, seam, parts, "");
+        }
+    }
+
+    /**
+     * The refusal of a read by name, if the stream is only a member. It tells the caller what the whole stream is. Null for other streams.
+     */
+    static @Nullable Problem refusalAsWhole(LiveStream stream) {
+        Membership member = stream.membership();
+        if (member == null) {
+            return null;
+        }
+        return member.isLive()
+                ? new Problem(Problem.Kind.UNAVAILABLE, "stream '" + stream.name() + "' is spread now; try again")
+                        .with("generation", stream.id().generation().toString())
+                        .with("spread", stream.settings().spread())
+                        .with("windowed", Boolean.toString(stream.settings().acceptanceWindowMs() > 0))
+                : Problem.noStream(stream.name());
+    }
 }

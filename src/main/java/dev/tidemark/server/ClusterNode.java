@@ -20,6 +20,7 @@ import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
@@ -28,6 +29,9 @@ import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
 import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Shard;
+import dev.tidemark.spread.SpreadMap;
+import dev.tidemark.spread.SpreadPorts;
+import dev.tidemark.spread.SpreadReads;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -190,8 +194,12 @@ final class ClusterNode extends Service {
         long holdMs = configuration.get(ConfigurationKey.CLUSTER_HOLD);
         LinkedShards calls = new LinkedShards(
                 vertx, Shard.CALLS, new LinkedShards.Ports(node, shards.called(), dialer, holdMs, clock));
-        shards.join(calls);
+        long tailMs = configuration.get(ConfigurationKey.TAIL_TIMEOUT);
+        SpreadPorts cluster = new SpreadPorts(calls, new VertxLoops(vertx), callers, clock, holdMs, tailMs);
+        shards.join(cluster);
+        SpreadMap spreads = new SpreadMap(cluster, shards::members);
         NodeStreams streams = new NodeStreams(shards.served(), node.shards());
+        SpreadReads reads = new SpreadReads(spreads, streams, streams);
         Health health = new NodeHealth(
                 shards.served(),
                 node,
@@ -203,7 +211,7 @@ final class ClusterNode extends Service {
 
         return new Ports(
                 edges,
-                new Backend(streams, streams, streams, health),
+                new Backend(streams, reads, reads, health, new Backend.Spreading(spreads, node, shards.served())),
                 new EdgeSettings(configuration).http(),
                 trust,
                 calls);

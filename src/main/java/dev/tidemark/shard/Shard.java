@@ -28,7 +28,6 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
-import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
@@ -40,6 +39,10 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.Succession;
+import dev.tidemark.spread.MemberCalls;
+import dev.tidemark.spread.MemberShard;
+import dev.tidemark.spread.SpreadPorts;
+import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.Streams;
@@ -66,8 +69,8 @@ import org.jspecify.annotations.Nullable;
  * store for archives, and the tier asks for both archives and streams.
  */
 public final class Shard {
-    /** The interfaces through which the nodes of a cluster call a shard; see {@link #calls}. */
-    public static final List<Class<?>> CALLS = List.of(ShardReads.class);
+    /** The interfaces through which the nodes of a cluster call a shard; see {@link #serve}. */
+    public static final List<Class<?>> CALLS = List.of(ShardReads.class, MemberCalls.class);
 
     private static final int READ_WORKERS = 8;
     /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
@@ -292,20 +295,29 @@ public final class Shard {
 
     /** The parts that answer requests. */
     public Backend backend(Health health) {
+        return backend(health, streams, keepers);
+    }
+
+    private Backend backend(Health health, Streams directory, Appends appends) {
         Workers parsing = Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", PARSE_WORKERS));
         StreamIngest ingest =
-                new StreamIngest(streams, keepers, this::archived, options.limits(), parsing, new VertxLoops(vertx));
+                new StreamIngest(directory, appends, this::archived, options.limits(), parsing, new VertxLoops(vertx));
         return new Backend(ingest, reads, this::foldNow, health);
     }
 
-    /**
-     * An implementation of each of {@link #CALLS}.
-     *
-     * @param shards all shards of the cluster
-     * @param number the number of this one
-     */
-    public Map<Class<?>, Object> calls(Shards shards, int number) {
-        return Map.of(ShardReads.class, new LocalReads(streams, reads, new VertxLoops(vertx)));
+    /** The parts of a cluster's shard that answer requests, and an implementation of each of {@link #CALLS}. */
+    public record InCluster(Backend backend, Map<Class<?>, Object> calls) {}
+
+    /** Takes the place of {@link #backend} in a cluster. Called once. */
+    public InCluster serve(int number, SpreadPorts cluster, Health health) {
+        MemberShard members = MemberShard.start(number, streams, reads, this::foldNow, cluster, steps::areStopping);
+        return new InCluster(
+                backend(health, members.streams(), members.news().around(keepers)),
+                Map.of(
+                        ShardReads.class,
+                        new LocalReads(streams, reads, cluster.loops()),
+                        MemberCalls.class,
+                        members.calls()));
     }
 
     public Streams streams() {

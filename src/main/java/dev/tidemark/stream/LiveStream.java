@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -93,6 +94,16 @@ public interface LiveStream {
                 : losses.stream()
                         .flatMap(loss -> loss.passed(after, through).stream())
                         .toList();
+    }
+
+    /** The place of this stream in a spread stream; null if it is a whole one. */
+    default @Nullable Membership membership() {
+        return null;
+    }
+
+    /** The highest position that this member was asked to reach: the newest event of its spread stream, as far as it knows. */
+    default Position reached() {
+        return Position.ZERO;
     }
 
     /** The answer to an append to an adopted stream. */

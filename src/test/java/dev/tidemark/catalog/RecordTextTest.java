@@ -54,7 +54,8 @@ class RecordTextTest {
                 random.nextBoolean()
                         ? new Membership(
                                 random.nextInt(64),
-                                List.of(Membership.State.values()).get(random.nextInt(3)))
+                                List.of(Membership.State.values()).get(random.nextInt(3)),
+                                random.nextInt(2))
                         : null);
     }
 

@@ -108,7 +108,8 @@ class StreamIngestTest {
                 "",
                 archived,
                 true,
-                BodyOptions.NONE);
+                BodyOptions.NONE,
+                AppendRequest.WHOLE);
     }
 
     private static AppendRequest request(String type, String body) {
@@ -291,7 +292,8 @@ class StreamIngestTest {
                 "",
                 false,
                 true,
-                BodyOptions.NONE));
+                BodyOptions.NONE,
+                AppendRequest.WHOLE));
         return Objects.requireNonNull(keeper.lastRequest).body();
     }
 
@@ -309,7 +311,8 @@ class StreamIngestTest {
                 "",
                 false,
                 true,
-                BodyOptions.NONE);
+                BodyOptions.NONE,
+                AppendRequest.WHOLE);
     }
 
     @Test

@@ -29,6 +29,9 @@ public record Cursor(Generation generation, Position position, List<Position> fl
     /** Length of the text in managed streams where order is final, in ASCII bytes. */
     public static final int LENGTH = 1 + 2 * Base62.DIGITS;
 
+    /** Bytes that each floor adds. */
+    public static final int FLOOR_LENGTH = Base62.DIGITS;
+
     private static final char FORM_FINAL = '1';
     private static final char FORM_FLOORS = '2';
     private static final char FORM_ADOPTED = '3';

@@ -59,6 +59,9 @@ public final class Exchange {
     /** Set in a cluster, where the stream may leave this node before the request is answered. */
     public @Nullable Detour detour;
 
+    /** The member of a spread stream that a node has chosen for an append; negative for a whole stream. */
+    public int member = -1;
+
     /** True if the answer is compressed for a client that asks, unless it is small or a subscription. */
     public boolean compressible;
 

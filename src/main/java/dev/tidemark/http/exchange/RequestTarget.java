@@ -68,6 +68,11 @@ public record RequestTarget(
                 && path.indexOf('/', STREAMS.length()) == path.length() - below.length();
     }
 
+    /** True if the path is that of a stream, followed by more. */
+    public boolean isBelowStream() {
+        return path.startsWith(STREAMS) && path.indexOf('/', STREAMS.length()) >= 0;
+    }
+
     /** Path and query for a request to another server. Bytes beyond ASCII are percent-encoded, because Netty would encode them twice. */
     public String inAscii() {
         String raw = query == null ? path : path + "?" + query;

@@ -1,6 +1,7 @@
 package dev.tidemark.http.forward;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -38,13 +39,23 @@ final class ForwardedRequest {
 
     private final Exchange exchange;
     private final HttpServerResponse response;
-    private final int shard;
+    private final StreamName stream;
+    private final Routing routing;
     private final NodeConnections nodes;
     private final Set<ForwardedRequest> followers;
     private final boolean upgrades;
     private final boolean follows;
     private final long untilNs;
     private Buffer body;
+
+    /** The way of the last attempt. */
+    private Routing.Way way;
+
+    /** The request that is under way to another node; null if there is none. */
+    private @Nullable HttpClientRequest sent;
+
+    /** True once this node answers the request itself. */
+    private boolean withdrawn;
 
     /** Asks the owner to end a subscription behind its last whole message. Null before the subscription begins, and once that was asked. */
     private @Nullable Runnable askForEnd;
@@ -56,13 +67,16 @@ final class ForwardedRequest {
     ForwardedRequest(
             Exchange exchange,
             Buffer body,
-            int shard,
+            StreamName stream,
+            Routing routing,
             NodeConnections nodes,
             Set<ForwardedRequest> followers,
             long holdMs) {
         this.exchange = exchange;
         this.body = body;
-        this.shard = shard;
+        this.stream = stream;
+        this.routing = routing;
+        way = routing.of(exchange, stream);
         this.nodes = nodes;
         this.followers = followers;
         response = exchange.response;
@@ -84,7 +98,7 @@ final class ForwardedRequest {
     // ---- the way there
 
     void forward() {
-        String url = nodes.shards.url(shard);
+        String url = nodes.shards.url(way.shard());
         if (url == null) {
             forwardLater();
         } else {
@@ -99,7 +113,7 @@ final class ForwardedRequest {
         } else {
             refuse(Problem.unavailable(
                     Problem.Stored.NO,
-                    "the certificate of the node with shard " + shard + " isn't accepted (" + rejection
+                    "the certificate of the node with shard " + way.shard() + " isn't accepted (" + rejection
                             + "); nothing was stored"));
         }
     }
@@ -107,10 +121,14 @@ final class ForwardedRequest {
     /** Decides after the pause, because the client may go meanwhile, and this process may stand still for much longer. */
     private void forwardLater() {
         nodes.vertx.setTimer(LOOK_MS, id -> {
+            if (withdrawn) {
+                return;
+            }
             if (isAbandoned() || nodes.clock.monotonicNs() - untilNs >= 0) {
                 refuse(Problem.unavailable(
-                        Problem.Stored.NO, "no node serves shard " + shard + " now; nothing was stored"));
+                        Problem.Stored.NO, "no node serves shard " + way.shard() + " now; nothing was stored"));
             } else {
+                way = routing.of(exchange, stream);
                 forward();
             }
         });
@@ -122,11 +140,13 @@ final class ForwardedRequest {
     }
 
     private void send(HttpClientRequest onward) {
-        if (exchange.answered()) {
+        if (exchange.answered() || withdrawn) {
             releaseBody();
             onward.reset();
             return;
         }
+        sent = onward;
+        Routing.write(way, onward.headers());
         exchange.onAbandoned(() -> {
             followers.remove(this);
             onward.reset();
@@ -143,11 +163,26 @@ final class ForwardedRequest {
         if (exchange.onlyReads()) {
             forwardLater();
         } else {
-            refuse(brokenOff(shard).causedBy(failure));
+            refuse(brokenOff(way.shard()).causedBy(failure));
         }
     }
 
+    /** Takes a read back, so that this node can answer it. False if it is too late for that. */
+    boolean withdraw() {
+        if (isTooLate()) {
+            return false;
+        }
+        withdrawn = true;
+        if (sent != null) {
+            sent.reset();
+        }
+        return true;
+    }
+
     private void refuse(Problem problem) {
+        if (withdrawn) {
+            return;
+        }
         releaseBody();
         if (follows) {
             // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
@@ -187,11 +222,13 @@ final class ForwardedRequest {
 
     private void answer(HttpClientResponse answer) {
         answer.exceptionHandler(NodeConnections::broke);
+        routing.learn(stream, answer.headers());
         if (upgrades && answer.statusCode() != 101) {
             // A request for an upgrade never ends, so the pool wouldn't get the connection back.
             answer.end().onComplete(ended -> answer.request().connection().close());
         }
         if (answer.statusCode() == MISDIRECTED) {
+            sent = null;
             nodes.shards.outdated();
             forwardLater();
             return;
@@ -212,7 +249,7 @@ final class ForwardedRequest {
 
     /** True if the client has gone, or if the shard that left this node has answered after all. */
     private boolean isTooLate() {
-        return exchange.answered() || response.headWritten();
+        return withdrawn || exchange.answered() || response.headWritten();
     }
 
     private void copyHead(HttpClientResponse answer) {

@@ -9,6 +9,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.spread.SpreadMap;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
@@ -16,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class Front {
     /** Time in which a shard that has left may still finish its answers. */
     private static final long LEFT_NS = 1_000_000_000;
+
+    /** Time after which the shard of a forwarded tail counts as silent. */
+    private static final long SLOW_NS = 250_000_000;
 
     /** Most lists of streams at a time. Each holds a page of every node. */
     private static final int LISTS_MAX = 32;
@@ -54,6 +59,8 @@ public final class Front {
 
     private final Options options;
     private final ShardMap shards;
+    private final Routing routing;
+    private final Consumer<Exchange> routes;
     private final NodeConnections nodes;
     private final ForwardedHeaders headers;
     private final LinkRoute links;
@@ -65,7 +72,19 @@ public final class Front {
     /** Lists of streams under way, also those whose clients have gone. */
     private int lists;
 
-    public Front(Vertx vertx, Options options, HttpOptions http, Clock clock) {
+    /**
+     * @param spreads null if no stream is spread
+     * @param routes answers a request on this node
+     */
+    public Front(
+            Vertx vertx,
+            Options options,
+            HttpOptions http,
+            @Nullable SpreadMap spreads,
+            Consumer<Exchange> routes,
+            Clock clock) {
+        this.routes = routes;
+        routing = new Routing(options.shards(), spreads);
         this.options = options;
         shards = options.shards();
         headers = new ForwardedHeaders(options.secret());
@@ -91,18 +110,26 @@ public final class Front {
         if (stream == null || !exchange.caller().isKnown()) {
             return false;
         }
-        int shard = ShardMap.shardOf(stream, shards.shards());
-        if (shards.isHere(shard)) {
+        Routing.Way way = options.forNodes() ? routing.chosen(exchange, stream) : routing.of(exchange, stream);
+        boolean endsHere = routing.endsHere(stream, way);
+        if (options.forNodes()) {
+            routing.correct(exchange, stream, way, endsHere);
+        }
+        if (way.merged()) {
+            return false;
+        }
+        if (endsHere) {
             exchange.response.headers().set(ForwardedHeaders.OWNER, options.ownUrl());
-            exchange.detour = new OwnRequest(exchange, shard);
+            exchange.member = way.member();
+            exchange.detour = new OwnRequest(exchange, stream, way);
             return false;
         }
         if (exchange.onlyReads() || options.forNodes()) {
-            passOn(exchange, shard, Buffer.buffer());
+            passOn(exchange, stream, Buffer.buffer());
         } else {
             // Only writers get memory for a body.
             var unused = exchange.permitted(Right.WRITE);
-            exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, shard, body));
+            exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, stream, body));
         }
         return true;
     }
@@ -131,25 +158,68 @@ public final class Front {
         return true;
     }
 
-    private void passOn(Exchange exchange, int shard, Buffer body) {
+    private void passOn(Exchange exchange, StreamName stream, Buffer body) {
         if (options.forNodes()) {
             exchange.empty(ForwardedRequest.MISDIRECTED);
-        } else {
-            new ForwardedRequest(exchange, body, shard, nodes, followers, options.holdMs()).forward();
+            return;
+        }
+        ForwardedRequest request =
+                new ForwardedRequest(exchange, body, stream, routing, nodes, followers, options.holdMs());
+        if (exchange.detour == null
+                && exchange.request.method().equals(HttpMethod.GET)
+                && exchange.target.isBelowStream("/tail")) {
+            exchange.detour = new SlowTail(exchange, stream, request);
+        }
+        request.forward();
+    }
+
+    /** A forwarded tail. If its shard is silent, the stream may still be a spread one, whose other members can answer. */
+    private final class SlowTail implements Exchange.Detour {
+        private final Exchange exchange;
+        private final StreamName stream;
+        private final ForwardedRequest request;
+        private final long beganNs = nodes.clock.monotonicNs();
+        private boolean searched;
+
+        SlowTail(Exchange exchange, StreamName stream, ForwardedRequest request) {
+            this.exchange = exchange;
+            this.stream = stream;
+            this.request = request;
+        }
+
+        @Override
+        public boolean takes(ProblemJson refusal) {
+            return false;
+        }
+
+        @Override
+        public void tick(long nowNs) {
+            if (!searched && nowNs - beganNs >= SLOW_NS) {
+                searched = true;
+                exchange.on(routing.search(stream), spread -> {
+                    if (spread && routing.of(exchange, stream).merged() && request.withdraw()) {
+                        routes.accept(exchange);
+                    }
+                });
+            }
         }
     }
 
     /** A request for a shard of this node. The shard may leave before the request is answered. */
     private final class OwnRequest implements Exchange.Detour {
         private final Exchange exchange;
+        private final StreamName stream;
+        private final Routing.Way way;
         private final int shard;
 
         /** Time at which the shard was first missed; 0 if it is still here. */
         private long leftNs;
 
-        OwnRequest(Exchange exchange, int shard) {
+        OwnRequest(Exchange exchange, StreamName stream, Routing.Way way) {
             this.exchange = exchange;
-            this.shard = shard;
+            this.stream = stream;
+            this.way = way;
+            shard = way.shard();
         }
 
         @Override
@@ -157,11 +227,11 @@ public final class Front {
             Buffer body = exchange.onlyReads() ? Buffer.buffer() : exchange.body.kept();
             boolean undone = exchange.onlyReads()
                     || Problem.Stored.NO.text().equals(refusal.fields().get("stored"));
-            if (refusal.status() != 503 || !undone || body == null || shards.isHere(shard)) {
+            if (refusal.status() != 503 || !undone || body == null || routing.endsHere(stream, way)) {
                 return false;
             }
             exchange.response.headers().remove(ForwardedHeaders.OWNER);
-            passOn(exchange, shard, body);
+            passOn(exchange, stream, body);
             return true;
         }
 

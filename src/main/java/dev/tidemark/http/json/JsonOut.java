@@ -139,7 +139,16 @@ public final class JsonOut {
         ascii(",\"reason\":").string(fold.reason());
         ascii("},\"over_retained\":").number(seam.overRetained());
         losses(seam);
+        missingMembers(seam);
         return ascii(",\"generation\":\"").ascii(seam.generation().toString()).ascii("\"}");
+    }
+
+    /** Writes the members that didn't answer as a further field, if there are any. */
+    @CanIgnoreReturnValue
+    public JsonOut missingMembers(Seam seam) {
+        return seam.missingMembers().isEmpty()
+                ? this
+                : ascii(",\"missing_members\":").value(seam.missingMembers());
     }
 
     /** Writes the losses of a stream as a further field, if it has any. */
@@ -161,6 +170,9 @@ public final class JsonOut {
         ascii(",\"reason\":").string(gap.reason().text());
         if (gap.events() > 0) {
             ascii(",\"events\":").number(gap.events());
+        }
+        if (gap.member() != Gap.NO_MEMBER) {
+            ascii(",\"member\":").number(gap.member());
         }
         return earliest == null ? this : ascii(",\"earliest\":").id(generation, earliest);
     }

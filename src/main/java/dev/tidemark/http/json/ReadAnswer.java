@@ -172,10 +172,9 @@ public final class ReadAnswer {
         }
     }
 
-    /** Writes the last line, which shows that the answer wasn't cut off. */
-    public static void endLine(Cursor cursor, boolean complete, @Nullable String hint, JsonOut out) {
+    /** Begins the last line, which shows that the answer wasn't cut off. */
+    public static void endFields(Cursor cursor, boolean complete, JsonOut out) {
         out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete);
-        close(hint, out);
     }
 
     private static void close(@Nullable String hint, JsonOut out) {
@@ -222,7 +221,8 @@ public final class ReadAnswer {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
         if (lines) {
             if (control) {
-                endLine(reached, complete, hint, out);
+                endFields(reached, complete, out);
+                close(hint, out);
             }
             exchange.last(form, out);
         } else {

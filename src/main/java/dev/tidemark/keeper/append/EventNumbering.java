@@ -125,6 +125,14 @@ public final class EventNumbering {
     /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */
     private @Nullable Problem refusal(PendingAppend append, long endMs) {
         List<NewEvent> events = append.events;
+        if (stream.siblings != null && (events.get(0).importId() != null || append.expectedEnd != null)) {
+            return Problem.badRequest(
+                    "stream '" + stream.name() + "' is spread, and its members give ids side by side; so "
+                            + (append.expectedEnd == null
+                                    ? "ids can't be imported"
+                                    : "no event is the last one, and " + ExpectedEnd.IF_MATCH + " and "
+                                            + ExpectedEnd.IF_NONE_MATCH + " don't work"));
+        }
         if (endMs > EventId.LAST_MS) {
             return new Problem(
                     Problem.Kind.CONFLICT,

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperLoop;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.LastAcknowledged;
+import dev.tidemark.keeper.Siblings;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
@@ -37,7 +38,7 @@ public final class StripeContext {
         this.published = stream.published(index);
         this.loop = loop;
         this.clock = loop.clock;
-        this.mint = new Mint(index);
+        this.mint = new Mint(stream.node(index));
         this.acknowledged = loop.reservation.acknowledged().of(stripe);
     }
 
@@ -46,7 +47,9 @@ public final class StripeContext {
      * clock that was wrong while nothing was stored changes nothing.
      */
     public long nowMs() {
-        return Math.max(Math.max(reachedMs, mint.last().ms()), clock.wallMs());
+        Siblings siblings = stream.siblings;
+        long timeMs = siblings == null ? clock.wallMs() : siblings.idTimeMs(clock.wallMs());
+        return Math.max(Math.max(reachedMs, mint.last().ms()), timeMs);
     }
 
     /** Notes that new ids must have at least this time. */

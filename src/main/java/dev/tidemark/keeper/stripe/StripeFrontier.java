@@ -13,8 +13,13 @@ import dev.tidemark.runtime.Clock;
  * the last millisecond before clock − window, and the stream's newest event. The frontier passes events, but no time in which nothing was
  * stored, so a clock that was wrong meanwhile leaves no trace. The frontier never goes back, and new ids always lie above it. Owned by the
  * {@link StripeMemory}; on the keeper's event loop.
+ *
+ * <p>A member of a spread stream counts the position that it was asked to reach as the stream's newest event.
  */
 public final class StripeFrontier {
+    /** Shortest pause between two steps that put a member's ids ahead of the clock. So members can't drive each other away from it. */
+    private static final long STEP_AHEAD_MS = 2;
+
     private final StripeContext context;
     private final KeeperStream stream;
     private final Clock clock;
@@ -30,6 +35,9 @@ public final class StripeFrontier {
     /** The wall clock minus the window: events that claim a later time are inside the window. */
     private long openFromMs = Long.MIN_VALUE;
 
+    /** Monotonic time of the last such step. */
+    private long steppedNs;
+
     /**
      * @param queue the appends in flight, which hold back the frontier
      * @param frontier where the frontier begins
@@ -44,6 +52,7 @@ public final class StripeFrontier {
         this.tail = tail;
         this.newest = tail;
         this.newestNs = clock.monotonicNs();
+        this.steppedNs = newestNs - STEP_AHEAD_MS * 1_000_000;
     }
 
     public Position position() {
@@ -88,10 +97,11 @@ public final class StripeFrontier {
         boolean several = stream.stripes() > 1;
         if (!several && !windowed) {
             frontier = Position.max(frontier, tail);
+            reach(stream.reached());
             return;
         }
         long windowMs = stream.settings().acceptanceWindowMs();
-        Position streamNewest = several ? stream.newest() : tail;
+        Position streamNewest = several ? stream.newest() : Position.max(tail, stream.reached());
         context.reached(streamNewest.ms());
         context.loop.reservation.ensure(streamNewest.ms());
         reached(streamNewest);
@@ -107,6 +117,23 @@ public final class StripeFrontier {
         // The frontier stays below H, because it starts there after a kill.
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
         raise(stream.finalEarly());
+    }
+
+    /** Moves the frontier of a member without a window to another member's event, as far as possible now. */
+    private void reach(Position target) {
+        if (!target.isAfter(frontier)) {
+            return;
+        }
+        long aboveMs = target.ms() + 1;
+        if (aboveMs > context.nowMs()) {
+            if (context.sinceMs(steppedNs) < STEP_AHEAD_MS) {
+                return;
+            }
+            steppedNs = clock.monotonicNs();
+        }
+        context.reached(aboveMs);
+        context.loop.reservation.ensure(aboveMs);
+        raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
     }
 
     /** Moves the frontier to {@code target}, or as near as the appends in flight allow. A stopped keeper's frontier stays for its successor. */

@@ -320,6 +320,12 @@ public final class StripeKeeper extends StripeOwner {
         keeper.watch(this);
     }
 
+    @Override
+    public void reach() {
+        guard(NONE, memory::tick);
+        keeper.watch(this);
+    }
+
     // ---- connection lost and restored ----
 
     @Override

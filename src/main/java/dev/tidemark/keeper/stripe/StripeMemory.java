@@ -10,6 +10,7 @@ import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.SealedChunks;
+import dev.tidemark.keeper.Siblings;
 import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.ChunkLog;
@@ -71,7 +72,7 @@ public final class StripeMemory {
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
-        boolean movesWithTime = opened.windowed || stream.stripes() > 1;
+        boolean movesWithTime = opened.windowed || stream.isShared();
         frontier = new StripeFrontier(
                 context,
                 queue,
@@ -85,6 +86,12 @@ public final class StripeMemory {
         opened.newest.forEach(this::store);
         timeline.seal();
         usedNs = context.clock.monotonicNs();
+        Siblings siblings = stream.siblings;
+        if (siblings != null) {
+            // Readers of the whole stream may have been told that this frontier is final.
+            context.reached(frontier().position().ms() + 1);
+            siblings.opened(context.nowMs());
+        }
     }
 
     /** Begins behind the archive, with nothing in memory. */
@@ -109,7 +116,8 @@ public final class StripeMemory {
     }
 
     private AcceptanceWindow window(Position lastEntry) {
-        return new AcceptanceWindow(index, context.clock, frontier(), new ArrivalLog(context.stripe, lastEntry));
+        return new AcceptanceWindow(
+                stream.node(index), context.clock, frontier(), new ArrivalLog(context.stripe, lastEntry));
     }
 
     /**
@@ -311,18 +319,20 @@ public final class StripeMemory {
     /** Moves the frontier. True if it can pass an event of the stream that the published one hasn't passed. */
     private boolean moveFrontier() {
         Position published = stream.snapshot(index).frontier();
-        if (!movesWithTime() || !stream.newest().isAfter(published)) {
+        if (!movesWithTime() || !stream.newestOfAll().isAfter(published)) {
             return false;
         }
         advance();
         Position now = frontier().position();
         boolean settles = window != null && window.arrivals().hasAtOrBelow(now);
-        return settles || (stream.stripes() > 1 && now.isAfter(published));
+        return settles || (stream.isShared() && now.isAfter(published));
     }
 
     /** True if time alone can move the frontier past an event. */
     private boolean movesWithTime() {
-        return stream.stripes() > 1 || (window != null && window.arrivals().hasProvisional());
+        return stream.stripes() > 1
+                || stream.reached().isAfter(frontier().position())
+                || (window != null && window.arrivals().hasProvisional());
     }
 
     /** See {@link StripeOwner#tickMs}. A chunk is sealed at most a tenth of its time too late, or one tick. */

@@ -8,6 +8,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.LastAcknowledged;
@@ -82,7 +83,7 @@ public final class StripeOpening {
         this.floorOrdinal = archived.lastOrdinal();
         this.tail = archived.watermark();
         this.lastOrdinal = archived.lastOrdinal();
-        this.mint = new Mint(context.stripe.index());
+        this.mint = new Mint(context.stream.node(context.stripe.index()));
         mint.startAfter(Position.max(archived.watermark(), before.lastId()));
         mint.startAfter(acknowledged.entry());
     }
@@ -169,6 +170,8 @@ public final class StripeOpening {
             through = Position.max(through, archived.once());
         }
         through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs()));
+        Membership member = context.stream.membership();
+        through = Position.max(through, EventId.lastBefore(member == null ? 0 : member.lostBelowMs()));
         if (!Mint.isFence(there.lastGenerated())) {
             // An entry was there and is gone. It wasn't trimmed, since trimmed entries are at or below W.
             through = Position.max(through, there.lastGenerated());

@@ -54,6 +54,9 @@ public abstract class StripeOwner {
     /** Opens the acceptance window that the stream got. */
     public void openWindow() {}
 
+    /** Moves the frontier of a member towards the position that it was asked to reach. */
+    public void reach() {}
+
     /** Called several times a second, for sealing, deadlines and retries. */
     public abstract void tick();
 

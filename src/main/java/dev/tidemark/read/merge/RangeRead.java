@@ -104,7 +104,8 @@ public final class RangeRead implements Reads.Scan {
      * <p>The live log has the last word. If this node was cut off, another one may have appended since, and the reader should come again.
      */
     public static Future<Void> checkReached(StreamSource source, StreamSnapshot snapshot, Position position) {
-        if (source.generation().isAdopted() || !position.isAfter(Position.max(snapshot.tail(), snapshot.frontier()))) {
+        Position known = Position.max(snapshot.tail(), source.stream().reached());
+        if (source.generation().isAdopted() || !position.isAfter(Position.max(known, snapshot.frontier()))) {
             return Future.succeededFuture();
         }
         return source.liveState()

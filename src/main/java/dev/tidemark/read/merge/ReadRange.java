@@ -61,6 +61,13 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
                         Start.TIME);
     }
 
+    /** See {@link ReadRequest#bounds}. */
+    public static ReadRequest.Bounds bounds(ReadRequest request, Generation generation) {
+        ReadRange range = of(request, generation);
+        Cursor after = new Cursor(generation, range.after(), range.place.floors());
+        return new ReadRequest.Bounds(after, range.through, range.start == Start.EARLIEST, range.start == Start.CURSOR);
+    }
+
     private static @Nullable Cursor parse(String parameter, @Nullable String text, Generation generation) {
         return text == null ? null : cursor(parameter, text, generation);
     }

@@ -1,0 +1,182 @@
+package dev.tidemark.http;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.json.EventWriter;
+import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.read.StreamState;
+import dev.tidemark.spread.DirectTail;
+import dev.tidemark.spread.MemberCalls;
+import dev.tidemark.spread.Spread;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of routes that are about the members of spread streams: {@code member}, and the two phases of a client's own tail. */
+public final class MemberRoutes {
+    public static final String MEMBER = "member";
+
+    /** A client that can read a tail itself sends this header, and is told the owners in place of the events. */
+    private static final String DIRECT = "Tidemark-Direct";
+
+    private static final Pattern NUMBERS = Pattern.compile("\\d{1,2}(,\\d{1,2}){0,63}");
+    private static final Pattern RUN = Pattern.compile("(\\w{14})-(\\w{14})");
+
+    private final Backend backend;
+    private final Limits limits;
+
+    MemberRoutes(Backend backend, Limits limits) {
+        this.backend = backend;
+        this.limits = limits;
+    }
+
+    /** The members that a query names, as far as it can be understood. The route refuses a wrong one. */
+    public static List<Integer> namedIn(@Nullable String query) {
+        for (String pair : query == null || query.indexOf('m') < 0 ? new String[0] : query.split("&", -1)) {
+            String value = pair.startsWith(MEMBER + "=")
+                    ? pair.substring(MEMBER.length() + 1).replaceAll("%2[cC]", ",")
+                    : "";
+            if (NUMBERS.matcher(value).matches()) {
+                return numbers(value);
+            }
+        }
+        return List.of();
+    }
+
+    private static List<Integer> numbers(String list) {
+        return Stream.of(list.split(",", -1)).map(Integer::valueOf).toList();
+    }
+
+    private static List<Integer> named(Parameters parameters) {
+        String list = parameters.text(MEMBER);
+        if (list != null && !NUMBERS.matcher(list).matches()) {
+            throw Problem.badParameter(
+                    MEMBER,
+                    "parameter 'member' is '" + Problem.quote(list)
+                            + "'; allowed are up to 64 numbers from 0 to 63, with commas between");
+        }
+        return list == null ? List.of() : numbers(list);
+    }
+
+    private Backend.Spreading spreading(StreamName name) {
+        Backend.Spreading spreading = backend.spreading();
+        if (spreading == null) {
+            throw Spread.isNot(name);
+        }
+        return spreading;
+    }
+
+    // ---- owners
+
+    /** Answers with the members' owners, if the client asks for that and can merge their keys. */
+    boolean namesOwners(Exchange exchange, StreamName name) {
+        Backend.Spreading spreading = backend.spreading();
+        Spread spread = spreading == null || !"true".equals(exchange.request.getHeader(DIRECT))
+                ? null
+                : spreading.map().known(name);
+        if (spread == null || spread.windowed()) {
+            return false;
+        }
+        exchange.json(200, owners(spread, head(spread)).ascii("}"));
+        return true;
+    }
+
+    private static JsonOut head(Spread spread) {
+        JsonOut json = new JsonOut(256 + 256 * spread.members())
+                .ascii("{\"stream\":")
+                .string(spread.name().value());
+        return json.ascii(",\"generation\":\"" + spread.generation() + "\",\"spread\":")
+                .number(spread.members());
+    }
+
+    /** Writes the members and their owners as a further field. */
+    @CanIgnoreReturnValue
+    JsonOut owners(Spread spread, JsonOut json) {
+        json.ascii(",\"members\":[");
+        for (int member = 0; member < spread.members(); member++) {
+            member(spread, member, json.ascii(member == 0 ? "" : ",")).ascii("}");
+        }
+        return json.ascii("]");
+    }
+
+    private JsonOut member(Spread spread, int member, JsonOut json) {
+        Backend.Spreading spreading = spreading(spread.name());
+        int shard = spreading.map().shardOf(spread.name(), member);
+        json.ascii("{\"member\":").number(member).ascii(",\"shard\":").number(shard);
+        String owner = spreading.shards().clientUrl(shard);
+        return owner == null
+                ? json.ascii(",\"owner\":null")
+                : json.ascii(",\"owner\":").string(owner);
+    }
+
+    // ---- the first phase
+
+    void keys(Exchange exchange, StreamName name, Parameters parameters, int n) {
+        exchange.on(
+                new DirectTail(spreading(name).map()).keys(name, named(parameters), n, limits.pageBytesMax()),
+                answers -> exchange.json(200, keys(answers)));
+    }
+
+    private JsonOut keys(DirectTail.Answers answers) {
+        Spread spread = answers.spread();
+        Generation generation = spread.generation();
+        JsonOut json = head(spread).ascii(",\"members\":[");
+        String separator = "";
+        for (Map.Entry<Integer, MemberCalls.Keys> answer : answers.keys().entrySet()) {
+            MemberCalls.Keys keys = answer.getValue();
+            StreamState state = keys.before().own();
+            member(spread, answer.getKey(), json.ascii(separator)).ascii(",\"keys\":[");
+            for (int i = 0; i < keys.ids().size(); i++) {
+                json.ascii(i == 0 ? "" : ",").id(generation, keys.ids().get(i));
+            }
+            json.ascii("],\"tail\":").id(generation, keys.cursor().position());
+            json.ascii(",\"frontier\":").id(generation, state.seam().frontier());
+            json.ascii(",\"sealed\":").id(generation, keys.before().sealed());
+            json.ascii(",\"expired\":").id(generation, state.expired());
+            json.ascii(",\"unsure_through\":")
+                    .id(generation, keys.unsureThrough())
+                    .ascii("}");
+            separator = ",";
+        }
+        return json.ascii("]}");
+    }
+
+    // ---- the second phase
+
+    void between(Exchange exchange, StreamName name, String between) {
+        List<DirectTail.Run> runs =
+                Stream.of(between.split(",", -1)).map(MemberRoutes::run).toList();
+        exchange.on(new DirectTail(spreading(name).map()).events(name, runs, limits.pageBytesMax()), events -> {
+            long bytes = EventWriter.arrayBytes(events);
+            exchange.inTurn(bytes, () -> {
+                JsonOut json = new JsonOut((int) bytes + 512)
+                        .ascii("{\"stream\":")
+                        .string(name.value())
+                        .ascii(",\"events\":[");
+                EventWriter.array(events, json);
+                exchange.json(200, json.ascii("]}"));
+            });
+        });
+    }
+
+    private static DirectTail.Run run(String pair) {
+        Matcher ids = RUN.matcher(pair);
+        EventId first = ids.matches() ? EventId.parseOrNull(ids.group(1)) : null;
+        EventId last = first == null ? null : EventId.parseOrNull(ids.group(2));
+        if (first == null || last == null) {
+            throw Problem.badParameter(
+                    "between",
+                    "'" + Problem.quote(pair)
+                            + "' isn't a pair of ids; allowed is EVT…-EVT…, with commas between pairs");
+        }
+        return new DirectTail.Run(first.position(), last.position());
+    }
+}

@@ -1,0 +1,151 @@
+package dev.tidemark.http.forward;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.MemberRoutes;
+import dev.tidemark.http.ShardMap;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.spread.Spread;
+import dev.tidemark.spread.SpreadMap;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpMethod;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the shard for a request about a stream. That is the stream's own shard, unless the request is for a member of a spread stream. A
+ * node only guesses whether a stream elsewhere is spread. The shard checks the guess against its record, and corrects it in its answer.
+ */
+final class Routing {
+    /** In a forwarded append: the member that was chosen, and among how many, as {@code 2/12}. */
+    private static final String MEMBER = "tidemark-member";
+
+    /** In an answer to a node: {@link Spread#text} of the stream, or anything else if the node should forget what it knows. */
+    private static final String SPREAD = "tidemark-spread";
+
+    private static final Pattern CHOICE = Pattern.compile("(\\d{1,2})/(\\d{1,2})");
+
+    private final ShardMap shards;
+    private final @Nullable SpreadMap spreads;
+
+    /**
+     * The way of a request.
+     *
+     * @param member the member that was chosen for an append, out of {@code members}; negative if none was
+     * @param merged true for a read that any node can put together from the members
+     * @param mustBeWhole true for an append that takes the stream for a whole one
+     */
+    record Way(int shard, int member, int members, boolean merged, boolean mustBeWhole) {}
+
+    /** @param spreads null if no stream is spread */
+    Routing(ShardMap shards, @Nullable SpreadMap spreads) {
+        this.shards = shards;
+        this.spreads = spreads;
+    }
+
+    /** The way of a client's request, by what this node knows now. */
+    Way of(Exchange exchange, StreamName name) {
+        Spread spread = spreads == null ? null : spreads.known(name);
+        Way way = plain(exchange, name, spread != null);
+        return spread != null && way.mustBeWhole ? toMember(name, memberFor(exchange, spread), spread.members()) : way;
+    }
+
+    /** The way that another node has chosen for a request. */
+    Way chosen(Exchange exchange, StreamName name) {
+        String choice = exchange.request.getHeader(MEMBER);
+        Matcher parts = choice == null ? null : CHOICE.matcher(choice);
+        return parts != null && parts.matches()
+                ? toMember(name, Integer.parseInt(parts.group(1)), Integer.parseInt(parts.group(2)))
+                : plain(exchange, name, false);
+    }
+
+    private Way toMember(StreamName name, int member, int members) {
+        return new Way(Spread.shardOf(name, member, shards.shards()), member, members, false, false);
+    }
+
+    private Way plain(Exchange exchange, StreamName name, boolean isSpread) {
+        List<Integer> named = MemberRoutes.namedIn(exchange.target.query());
+        boolean appends = exchange.request.method().equals(HttpMethod.POST) && exchange.target.isBelowStream("/events");
+        boolean merged = (named.size() > 1 || (isSpread && named.isEmpty()))
+                && exchange.onlyReads()
+                && exchange.target.isBelowStream();
+        int shard = Spread.shardOf(name, named.size() == 1 ? named.get(0) : 0, shards.shards());
+        return new Way(shard, -1, 0, merged, appends && named.isEmpty());
+    }
+
+    private static int memberFor(Exchange exchange, Spread spread) {
+        MultiMap headers = exchange.request.headers();
+        try {
+            return new ProducerHeaders(
+                            headers.get(ProducerHeaders.ID),
+                            headers.get(ProducerHeaders.EPOCH),
+                            headers.get(ProducerHeaders.SEQ),
+                            headers.get(ProducerHeaders.KEY))
+                    .memberAmong(spread.members(), exchange.peer.identity());
+        } catch (Problem anyMemberRefusesThem) {
+            return 0;
+        }
+    }
+
+    /** True if the way ends on this node, and the shard's record agrees with it. */
+    boolean endsHere(StreamName name, Way way) {
+        if (!shards.isHere(way.shard)) {
+            return false;
+        }
+        if (spreads == null || (way.member < 0 && !way.mustBeWhole)) {
+            return true;
+        }
+        LiveStream member = spreads.member(name, Math.max(0, way.member));
+        return way.mustBeWhole
+                ? member == null
+                : member != null
+                        && member.settings().spread() == way.members
+                        && Objects.requireNonNull(member.membership()).isLive();
+    }
+
+    /** Tells the node that has sent a request what the shard knows. */
+    void correct(Exchange exchange, StreamName name, Way way, boolean accepted) {
+        if (spreads == null || !shards.isHere(way.shard)) {
+            return;
+        }
+        Spread spread = way.shard == spreads.shardOf(name, 0) ? spreads.known(name) : null;
+        if (spread != null && way.member < 0) {
+            exchange.response.putHeader(SPREAD, spread.text());
+        } else if (!accepted && way.member >= 0) {
+            exchange.response.putHeader(SPREAD, "none");
+            spreads.missed(name, way.member);
+        }
+    }
+
+    /** Writes the way into a request for another node. */
+    static void write(Way way, MultiMap to) {
+        if (way.member >= 0) {
+            to.set(MEMBER, way.member + "/" + way.members);
+        } else {
+            to.remove(MEMBER);
+        }
+    }
+
+    /** Takes a correction out of another node's answer. */
+    void learn(StreamName name, MultiMap answer) {
+        String told = spreads == null ? null : answer.get(SPREAD);
+        if (spreads != null && told != null) {
+            answer.remove(SPREAD);
+            Optional.ofNullable(Spread.parseOrNull(name, told))
+                    .ifPresentOrElse(spreads::learn, () -> spreads.forget(name));
+        }
+    }
+
+    /** Finds out without the stream's own shard whether the stream is spread. */
+    Future<Boolean> search(StreamName name) {
+        SpreadMap map = spreads;
+        return map == null ? Future.succeededFuture(false) : map.search(name).map(ended -> map.known(name) != null);
+    }
+}

@@ -1,0 +1,132 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.Streams;
+import io.vertx.core.Future;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes to the members of spread streams in one shard. Each takes the turn of its name in the {@link StreamDirectory}. Any thread;
+ * futures complete on the caller's context.
+ */
+public final class MemberDirectory {
+    private final StreamDirectory streams;
+    private final Clock clock;
+
+    public MemberDirectory(StreamDirectory streams, Clock clock) {
+        this.streams = streams;
+        this.clock = clock;
+    }
+
+    /** All streams of the shard. */
+    public StreamDirectory streams() {
+        return streams;
+    }
+
+    /** The record of the stream with that name; null if there is none. */
+    public @Nullable StreamRecord record(StreamName name) {
+        KeeperStream stream = streams.find(name);
+        return stream == null ? null : stream.entry.record();
+    }
+
+    /** Lets a member's frontier go to an event of another member. */
+    public void reach(KeeperStream member, Position newest) {
+        Siblings siblings = Objects.requireNonNull(member.siblings);
+        if (newest.isAfter(siblings.reached())) {
+            siblings.reach(newest);
+            streams.keepers.reach(member);
+        }
+    }
+
+    // ---- the head
+
+    /** Creates the head of a spread stream, or merges settings into the stream that has the name. */
+    public Future<Streams.Created> putHead(StreamName name, Map<Setting, ?> changes) {
+        return streams.changes.run(name, () -> {
+            KeeperStream there = streams.find(name);
+            return there == null
+                    ? streams.create(streams.catalog.draftHead(name, changes), true)
+                    : streams.update(there, changes, null);
+        });
+    }
+
+    /** Completes when the head's record would outlive a loss of Redis. */
+    public Future<Void> secure(KeeperStream head) {
+        return streams.foldAll(head);
+    }
+
+    /** Ends the creation of a spread stream, unless it is being deleted by now. */
+    public Future<Void> endCreation(KeeperStream head, Membership.State next) {
+        return streams.catalog.revise(
+                head.entry, record -> Membership.NEW_HEAD.equals(record.membership()) ? record.in(next) : record);
+    }
+
+    /** Deletes a head whose other members are gone. */
+    public Future<Void> removeHead(KeeperStream head) {
+        return streams.changes.run(
+                head.name(),
+                () -> head.isDeleted()
+                        ? Future.succeededFuture()
+                        : streams.remove(head).mapEmpty());
+    }
+
+    // ---- the other members
+
+    /**
+     * Creates, changes or deletes a member, so that it agrees with its head. The head is asked within the turn of the name. So an older
+     * answer never follows a newer one, and a request that comes late can't bring a deleted member back.
+     *
+     * @param index the number that a member has in this shard; above 0
+     * @param ask gives the record that has the name in the head's shard now
+     */
+    public Future<Void> conform(StreamName name, int index, Supplier<Future<Optional<StreamRecord>>> ask) {
+        return streams.changes.run(
+                name,
+                () -> ask.get().compose(found -> {
+                    StreamRecord head =
+                            found.filter(record -> wants(record, index)).orElse(null);
+                    KeeperStream there = streams.find(name);
+                    if (there != null && head != null && there.id().equals(head.id())) {
+                        return streams.update(there, difference(there.entry.record(), head), null)
+                                .mapEmpty();
+                    }
+                    Future<?> free = there == null ? Future.succeededFuture() : streams.remove(there);
+                    return head == null ? free.mapEmpty() : free.compose(removed -> create(head, index));
+                }));
+    }
+
+    private static boolean wants(StreamRecord head, int index) {
+        Membership of = head.membership();
+        return of != null
+                && of.state() != Membership.State.DELETING
+                && index < head.fixed().spread();
+    }
+
+    private static Map<Setting, ?> difference(StreamRecord member, StreamRecord head) {
+        Map<Setting, @Nullable Object> changes = new EnumMap<>(Setting.class);
+        for (Setting setting : Setting.values()) {
+            if (!Objects.equals(member.settings().get(setting), head.settings().get(setting))) {
+                changes.put(setting, head.settings().get(setting));
+            }
+        }
+        return changes;
+    }
+
+    /** A live stream has had all its members. So one that is missing was lost, and may have had events. */
+    private Future<Void> create(StreamRecord head, int index) {
+        boolean lost = Objects.requireNonNull(head.membership()).isLive();
+        long lostBelowMs = lost ? IdReservation.above(0, clock.wallMs()) : 0;
+        Membership member = new Membership(index, Membership.State.LIVE, lostBelowMs);
+        return streams.create(streams.catalog.draftMember(head, member), !lost).mapEmpty();
+    }
+}

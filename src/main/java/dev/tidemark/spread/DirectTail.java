@@ -1,0 +1,96 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import io.vertx.core.Future;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** The two phases of a tail, for a client that chooses the newest events itself. It asks each node for the members that are there. */
+public final class DirectTail {
+    private final SpreadMap map;
+
+    public DirectTail(SpreadMap map) {
+        this.map = map;
+    }
+
+    /** The first phase's answers, by member. A member that is silent has none. */
+    public record Answers(Spread spread, SortedMap<Integer, MemberCalls.Keys> keys) {}
+
+    /** Events of one member, from one id to another; both included. */
+    public record Run(Position first, Position last) {}
+
+    /** The stream of that name; fails unless it is spread. */
+    public Future<Spread> find(StreamName name) {
+        return of(name, stream -> Future.succeededFuture(stream.spread));
+    }
+
+    /** @param members empty for all */
+    public Future<Answers> keys(StreamName name, List<Integer> members, int n, long bytesMax) {
+        return of(name, stream -> {
+            members.forEach(member -> checkMember(stream.spread, member));
+            return stream.askAll(
+                            stream.ports.tailTimeoutMs(),
+                            member -> members.isEmpty() || members.contains(member)
+                                    ? stream.call(member, (calls, id) -> calls.keys(id, n, Position.MAX, bytesMax))
+                                    : null)
+                    .map(answers -> {
+                        SortedMap<Integer, MemberCalls.Keys> keys = new TreeMap<>();
+                        IntStream.range(0, answers.size())
+                                .forEach(member -> answers.get(member).ifPresent(own -> keys.put(member, own)));
+                        return new Answers(stream.spread, keys);
+                    });
+        });
+    }
+
+    /**
+     * The events of some runs, in the order of these. Those of a member that is silent are left out.
+     *
+     * @param runs at most one for each member
+     */
+    public Future<List<Slice>> events(StreamName name, List<Run> runs, long bytesMax) {
+        return of(name, stream -> {
+            Map<Integer, Run> byMember = new HashMap<>();
+            for (Run run : runs) {
+                int member = EventId.of(run.first).node();
+                checkMember(stream.spread, member);
+                if (EventId.of(run.last).node() != member
+                        || run.first.isAfter(run.last)
+                        || byMember.put(member, run) != null) {
+                    throw Problem.badParameter(
+                            "between", "each pair names the first and the last id of one member, and each member once");
+                }
+            }
+            long share = bytesMax / Math.max(1, runs.size());
+            return stream.askAll(stream.ports.tailTimeoutMs(), member -> {
+                        Run run = byMember.get(member);
+                        return run == null ? null : SpreadTail.between(stream, run.first, run.last, share);
+                    })
+                    .map(found -> runs.stream()
+                            .flatMap(run -> found.get(EventId.of(run.first).node()).stream())
+                            .flatMap(List::stream)
+                            .toList());
+        });
+    }
+
+    private static void checkMember(Spread spread, int member) {
+        if (member >= spread.members()) {
+            throw Problem.notFound("stream '" + spread.name() + "' has no member " + member + "; it has 0 to "
+                    + (spread.members() - 1));
+        }
+    }
+
+    private <T> Future<T> of(StreamName name, Function<SpreadStream, Future<T>> read) {
+        Function<SpreadStream, Future<T>> caught =
+                stream -> Future.succeededFuture(stream).compose(read);
+        return map.either(name, () -> map.ask(name).compose(caught), caught);
+    }
+}

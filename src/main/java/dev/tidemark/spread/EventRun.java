@@ -1,0 +1,64 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import java.util.List;
+
+/** Goes through the events of some slices, none of them empty. */
+final class EventRun {
+    private final List<Slice> slices;
+    private final int step;
+    private int slice;
+    private int index;
+
+    private EventRun(List<Slice> slices, int step) {
+        this.slices = slices;
+        this.step = step;
+        enter(step > 0 ? 0 : slices.size() - 1);
+    }
+
+    static EventRun rising(List<Slice> slices) {
+        return new EventRun(slices, 1);
+    }
+
+    static EventRun falling(List<Slice> slices) {
+        return new EventRun(slices, -1);
+    }
+
+    private void enter(int next) {
+        slice = next;
+        if (!isEmpty()) {
+            index = step > 0 ? slices.get(slice).from() : slices.get(slice).to() - 1;
+        }
+    }
+
+    /** True if no event is left. */
+    boolean isEmpty() {
+        return slice < 0 || slice >= slices.size();
+    }
+
+    void advance() {
+        index += step;
+        if (index < slices.get(slice).from() || index >= slices.get(slice).to()) {
+            enter(slice + step);
+        }
+    }
+
+    Chunk chunk() {
+        return slices.get(slice).chunk();
+    }
+
+    int index() {
+        return index;
+    }
+
+    Position id() {
+        return chunk().position(index);
+    }
+
+    /** The event in a slice of its own. */
+    Slice alone() {
+        return new Slice(chunk(), index, index + 1);
+    }
+}

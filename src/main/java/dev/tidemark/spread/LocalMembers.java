@@ -1,0 +1,118 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.MemberDirectory;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamReads;
+import dev.tidemark.remote.Shards;
+import dev.tidemark.remote.StreamWait;
+import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Answers the calls to the members of spread streams in one shard of this node. Any event loop. */
+public final class LocalMembers implements MemberCalls {
+    private final int shard;
+    private final MemberDirectory directory;
+    private final StreamReads reads;
+    private final FoldRequests folds;
+    private final MemberNews news;
+    private final SpreadPorts ports;
+
+    public LocalMembers(
+            int shard,
+            MemberDirectory directory,
+            StreamReads reads,
+            FoldRequests folds,
+            MemberNews news,
+            SpreadPorts ports) {
+        this.shard = shard;
+        this.directory = directory;
+        this.reads = reads;
+        this.folds = folds;
+        this.news = news;
+        this.ports = ports;
+    }
+
+    /** The stream with that name in this shard, which may be a member; null if there is none. */
+    public @Nullable LiveStream find(StreamName name) {
+        return directory.streams().find(name);
+    }
+
+    private <T> Future<T> of(StreamId id, Function<KeeperStream, Future<T>> call) {
+        KeeperStream member = directory.streams().find(id.name());
+        return member == null || !member.id().equals(id) || member.membership() == null
+                ? Future.failedFuture(Problem.noStream(id.name()))
+                : call.apply(member);
+    }
+
+    @Override
+    public Future<String> describe(StreamName name) {
+        StreamRecord record = directory.record(name);
+        return Future.succeededFuture(record == null ? "" : RecordText.file(record));
+    }
+
+    @Override
+    public Future<Void> conform(StreamName name) {
+        int count = ports.shards().count();
+        int home = Shards.home(name, count);
+        return home == shard
+                ? Future.succeededFuture()
+                : directory.conform(name, Math.floorMod(shard - home, count), () -> ports.record(home, name));
+    }
+
+    @Override
+    public Future<MemberState> reach(StreamId id, News told, long waitMs) {
+        return of(id, member -> {
+            news.heard(member, told);
+            return waitMs == 0
+                    ? state(member)
+                    : StreamWait.until(
+                            member,
+                            ports.loops().loop(),
+                            waitMs,
+                            () -> state(member),
+                            state -> !state.own().seam().frontier().isBefore(told.newest()));
+        });
+    }
+
+    private Future<MemberState> state(KeeperStream member) {
+        return of(member.id(), same -> reads.state(member.name()).map(own -> news.state(member, own)));
+    }
+
+    @Override
+    public Future<Keys> keys(StreamId id, int n, Position top, long bytesMax) {
+        return of(
+                id,
+                member -> state(member).compose(before -> new MemberKeys(reads, id, before, n, top, bytesMax).read(n)));
+    }
+
+    @Override
+    public Future<Event> event(StreamId id, String event) {
+        return of(id, member -> reads.event(id.name(), event));
+    }
+
+    @Override
+    public Future<Long> length(StreamId id) {
+        return of(id, member -> reads.length(id.name()));
+    }
+
+    @Override
+    public Future<StreamAudit> audit(StreamId id) {
+        return of(id, member -> reads.audit(id.name()));
+    }
+
+    @Override
+    public Future<Position> fold(StreamId id) {
+        return of(id, member -> folds.foldNow(id.name()));
+    }
+}

@@ -1,0 +1,73 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamState;
+import io.vertx.core.Future;
+import java.util.List;
+
+/**
+ * The calls that a shard takes for its members of spread streams, besides {@link ShardReads}. A call with a {@link StreamId} fails with "not
+ * found" if the shard has no such member.
+ */
+public interface MemberCalls {
+    /** The record of the stream that has this name in the shard, as {@link RecordText#file}; empty if there is none. */
+    Future<String> describe(StreamName name);
+
+    /** Creates, changes or deletes the shard's member of that name, so that it agrees with the head. */
+    Future<Void> conform(StreamName name);
+
+    /**
+     * Tells a member of the others, and asks where it stands.
+     *
+     * @param waitMs longest wait for the member's frontier to arrive at the newest event; 0 not to wait
+     */
+    Future<MemberState> reach(StreamId stream, News news, long waitMs);
+
+    /**
+     * The first phase of a tail: the ids of the member's newest events.
+     *
+     * @param top events above this position don't count; {@link Position#MAX} for the live view
+     * @param bytesMax older events than fit in so many bytes of JSON are left out
+     */
+    Future<Keys> keys(StreamId stream, int n, Position top, long bytesMax);
+
+    /** See {@link Reads#event}. */
+    Future<Event> event(StreamId stream, String id);
+
+    /** See {@link Reads#length}. */
+    Future<Long> length(StreamId stream);
+
+    /** See {@link Reads#audit}. */
+    Future<StreamAudit> audit(StreamId stream);
+
+    /** See {@link dev.tidemark.retention.FoldRequests#foldNow}. */
+    Future<Position> fold(StreamId stream);
+
+    /**
+     * News of the other members. No part ever comes from a client.
+     *
+     * @param newest the newest event of the stream. The member gives no ids at or below it any more
+     * @param sealed a position that the frontiers of all members have passed
+     * @param caughtUpMs see {@link dev.tidemark.keeper.Siblings#caughtUpMs}
+     */
+    record News(Position newest, Position sealed, long caughtUpMs) {
+        public static final News NONE = new News(Position.ZERO, Position.ZERO, 0);
+    }
+
+    /** Where a member stands, and the highest {@code sealed} and {@code caughtUpMs} that it knows. */
+    record MemberState(StreamState own, Position sealed, long caughtUpMs) {}
+
+    /**
+     * @param ids rising
+     * @param bytes size of each event's JSON
+     * @param unsureThrough events at or below this position may be missing among the ids; {@link Position#ZERO} if none are
+     * @param cursor the place in the member behind these events
+     * @param before the member's state just before the ids were read
+     */
+    record Keys(List<Position> ids, List<Integer> bytes, Position unsureThrough, Cursor cursor, MemberState before) {}
+}

@@ -1,0 +1,33 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.keeper.MemberDirectory;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.read.StreamReads;
+import dev.tidemark.retention.FoldRequests;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The parts that a cluster's shard has for spread streams.
+ *
+ * @param streams takes the place of the shard's directory for those who write
+ */
+public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers calls) {
+    /**
+     * Puts the parts together, and goes on with the changes that the last owner has begun.
+     *
+     * @param stopping true once the shard leaves this node
+     */
+    public static MemberShard start(
+            int shard,
+            StreamDirectory streams,
+            StreamReads reads,
+            FoldRequests folds,
+            SpreadPorts ports,
+            BooleanSupplier stopping) {
+        MemberDirectory directory = new MemberDirectory(streams, ports.clock());
+        MemberNews news = new MemberNews(directory, ports, stopping);
+        SpreadChanges changes = new SpreadChanges(directory, ports, stopping);
+        changes.resume();
+        return new MemberShard(changes, news, new LocalMembers(shard, directory, reads, folds, news, ports));
+    }
+}

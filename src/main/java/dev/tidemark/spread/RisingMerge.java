@@ -1,0 +1,145 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the pages of a spread stream's members, from older to newer events. An event is final once every other member is known to have none
+ * below it. Other events can be given as provisional ones, and the cursor then remembers the place in each member. Asks for nothing itself; one
+ * event loop.
+ */
+final class RisingMerge {
+    final List<Lane> lanes;
+    private final Spread spread;
+    private final SpreadPlace place;
+
+    /** The highest event or end of a gap that has been given. The position doesn't go beyond, so that cursors are event ids where possible. */
+    private Position newest = Position.ZERO;
+
+    RisingMerge(Spread spread, SpreadPlace start) {
+        this.spread = spread;
+        place = start;
+        lanes = IntStream.range(0, spread.members())
+                .mapToObj(member -> new Lane(member, start.in(member)))
+                .toList();
+        lanes.forEach(lane -> newest = Position.max(newest, lane.fetched.position()));
+    }
+
+    /** Events, or gaps; never both, so that their order is clear. */
+    record Taken(List<Slice> events, List<Gap> gaps) {
+        boolean isEmpty() {
+            return events.isEmpty() && gaps.isEmpty();
+        }
+    }
+
+    Cursor cursor() {
+        return place.cursor();
+    }
+
+    /** The position up to which everything has been given, in an order that is final. */
+    Position position() {
+        return place.position();
+    }
+
+    /**
+     * Takes what can be given now.
+     *
+     * @param passable tells whether events may be given as provisional ones, although an empty lane may still bring lower ones; null if only
+     *     final events are given
+     */
+    Taken take(PageSize size, @Nullable Predicate<Lane> passable) {
+        ChunkBuilder events = ChunkBuilder.inGivenOrder(spread.generation(), 0, 0);
+        List<Gap> gaps = new ArrayList<>();
+        while (events.count() < size.events() && events.slabLength() < size.bytes()) {
+            Lane lane = next(passable);
+            if (lane == null || (lane.gapIsNext() ? !events.isEmpty() : !gaps.isEmpty())) {
+                break;
+            }
+            if (lane.gapIsNext()) {
+                gaps.add(takeGap(lane));
+            } else {
+                takeEvent(lane, events);
+            }
+        }
+        movePosition();
+        return new Taken(events.isEmpty() ? List.of() : List.of(events.view().slice()), gaps);
+    }
+
+    /** The lane whose event or gap comes next; null if nothing can be given now. */
+    private @Nullable Lane next(@Nullable Predicate<Lane> passable) {
+        Lane lowest = null;
+        Position key = Position.MAX;
+        for (Lane lane : lanes) {
+            if (!lane.isEmpty() && lane.next().isBefore(key)) {
+                lowest = lane;
+                key = lane.next();
+            }
+        }
+        Position below = key.previous();
+        for (Lane lane : lanes) {
+            if (lowest != null
+                    && lane.isEmpty()
+                    && lane.through.isBefore(lowest.gapIsNext() ? below : key)
+                    && (passable == null || !passable.test(lane))) {
+                return null;
+            }
+        }
+        return lowest;
+    }
+
+    private Gap takeGap(Lane lane) {
+        Gap gap = lane.gaps.remove();
+        boolean isDone = !gap.to().isAfter(lane.fetched.position())
+                && (lane.isEmpty() || lane.next().isAfter(gap.to()));
+        if (isDone) {
+            place.pass(lane.member, gap.to());
+            newest = Position.max(newest, gap.to());
+        }
+        return gap.of(lane.member);
+    }
+
+    private void takeEvent(Lane lane, ChunkBuilder to) {
+        Chunk chunk = lane.events.chunk();
+        int i = lane.events.index();
+        Position id = chunk.position(i);
+        lane.events.advance();
+        if (spread.windowed()) {
+            String own = new String(chunk.slab(), chunk.cursorAt(i), chunk.cursorLength(i), StandardCharsets.US_ASCII);
+            place.pass(lane.member, Objects.requireNonNull(Cursor.parseOrNull(own)));
+        } else {
+            place.pass(lane.member, id);
+        }
+        newest = Position.max(newest, id);
+        movePosition();
+        to.addGiven(chunk, i, place.cursor().bytes(), id.isAfter(place.position()));
+    }
+
+    private void movePosition() {
+        Position given = newest;
+        for (Lane lane : lanes) {
+            given = Position.min(given, lane.given());
+        }
+        place.pass(given);
+    }
+
+    /** The position that the frontiers must reach, so that everything that has been fetched is final. */
+    Position wanted() {
+        Position wanted = Position.ZERO;
+        for (Lane lane : lanes) {
+            wanted = Position.max(
+                    wanted, lane.isEmpty() ? Position.ZERO : Position.max(lane.next(), lane.fetched.position()));
+        }
+        return Position.max(wanted, newest);
+    }
+}

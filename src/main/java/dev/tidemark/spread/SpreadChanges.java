@@ -1,0 +1,193 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.MemberDirectory;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.remote.Shards;
+import dev.tidemark.runtime.Turns;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Streams;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The streams of a cluster's shard, for those who create, change and delete them. One write of the head's record decides about a spread stream.
+ * Then the head has every member conform to that record, again and again until all have. After a take-over its successor goes on. Any event
+ * loop.
+ */
+public final class SpreadChanges implements Streams {
+    private static final Logger LOG = LoggerFactory.getLogger(SpreadChanges.class);
+    private static final long RETRY_MS = 200;
+
+    private final MemberDirectory directory;
+    private final StreamDirectory streams;
+    private final SpreadPorts ports;
+    private final BooleanSupplier stopping;
+    private final Turns<StreamName> rounds;
+
+    /** @param stopping true once the shard leaves this node */
+    public SpreadChanges(MemberDirectory directory, SpreadPorts ports, BooleanSupplier stopping) {
+        this.directory = directory;
+        this.ports = ports;
+        this.stopping = stopping;
+        streams = directory.streams();
+        rounds = new Turns<>(ports.callers());
+    }
+
+    /** Finishes the changes that the last owner may have begun. */
+    public void resume() {
+        for (KeeperStream stream : streams.view()) {
+            Membership member = stream.membership();
+            if (member != null && member.isHead()) {
+                settle(stream)
+                        .onFailure(failure ->
+                                LOG.warn("the members of {} may differ: {}", stream.id(), failure.getMessage()));
+            }
+        }
+    }
+
+    @Override
+    public Future<Created> put(StreamName name, Map<Setting, ?> changes) {
+        long members = changes.get(Setting.SPREAD) instanceof Long wanted ? wanted : 1;
+        int shards = ports.shards().count();
+        if (members > shards) {
+            return Future.failedFuture(Problem.badParameter(
+                    Setting.SPREAD.key(),
+                    "spread is " + members + ", but each member needs a shard of its own; allowed is 1 to " + shards
+                            + " (cluster.shards)"));
+        }
+        return (members > 1 ? directory.putHead(name, changes) : streams.put(name, changes)).compose(put -> {
+            if (put.stream().membership() == null) {
+                return Future.succeededFuture(put);
+            }
+            // A stream that was being deleted has left its name free.
+            return inTime(settle((KeeperStream) put.stream()), name)
+                    .compose(settled -> put.stream().isDeleted() ? put(name, changes) : Future.succeededFuture(put));
+        });
+    }
+
+    @Override
+    public Future<String> delete(StreamName name) {
+        return streams.delete(name).compose(left -> {
+            KeeperStream head = streams.find(name);
+            return head == null || head.membership() == null
+                    ? Future.succeededFuture(left)
+                    : inTime(settle(head), name).map(left);
+        });
+    }
+
+    private Future<Void> inTime(Future<Void> settled, StreamName name) {
+        return ports.within(ports.holdMs(), settled, () -> Future.failedFuture(unconfirmed(name)));
+    }
+
+    private static Problem unconfirmed(StreamName name) {
+        return Problem.unavailable(
+                Problem.Stored.UNKNOWN,
+                "not all members of stream '" + name
+                        + "' have confirmed the change; it goes on when they are back. Send it again to be sure");
+    }
+
+    /** Completes when all members agree with the head's present record, and the state that follows from that is stored. */
+    private Future<Void> settle(KeeperStream head) {
+        return rounds.run(head.name(), () -> {
+            Promise<Void> settled = Promise.promise();
+            repeat(head, settled);
+            return settled.future();
+        });
+    }
+
+    private void repeat(KeeperStream head, Promise<Void> settled) {
+        if (head.isDeleted()) {
+            settled.complete();
+        } else if (stopping.getAsBoolean()) {
+            settled.fail(unconfirmed(head.name()));
+        } else {
+            round(head).onComplete(settled::complete, failure -> failed(head, failure, settled));
+        }
+    }
+
+    private Future<Void> round(KeeperStream head) {
+        return switch (Objects.requireNonNull(head.membership()).state()) {
+            // Members must not outlive their head if Redis is lost.
+            case CREATING ->
+                directory
+                        .secure(head)
+                        .compose(secured -> conform(head))
+                        .compose(agreed -> directory.endCreation(head, Membership.State.LIVE));
+            case LIVE -> conform(head);
+            case DELETING -> conform(head).compose(gone -> directory.removeHead(head));
+        };
+    }
+
+    private Future<Void> conform(KeeperStream head) {
+        Shards shards = ports.shards();
+        return Future.join(IntStream.range(1, head.settings().spread())
+                        .mapToObj(member ->
+                                shards.at(Spread.shardOf(head.name(), member, shards.count()), MemberCalls.class))
+                        .map(member -> member.conform(head.name()))
+                        .toList())
+                .mapEmpty();
+    }
+
+    /** A member's shard may refuse a new stream, because it has too many. Then the creation is taken back. */
+    private void failed(KeeperStream head, Throwable failure, Promise<Void> settled) {
+        boolean refused = SpreadPorts.is(Problem.Kind.LIMIT_REACHED, failure)
+                || (failure instanceof Problem problem
+                        && !problem.kind().retryable()
+                        && problem.kind() != Problem.Kind.INTERNAL);
+        if (refused && Membership.NEW_HEAD.equals(head.membership())) {
+            Promise<Void> undone = Promise.promise();
+            directory.endCreation(head, Membership.State.DELETING).onComplete(marked -> repeat(head, undone));
+            undone.future().onComplete(ended -> {
+                if (head.isDeleted()) {
+                    settled.fail(failure);
+                } else {
+                    settled.handle(ended);
+                }
+            });
+        } else {
+            ports.loops().loop().schedule(RETRY_MS, () -> repeat(head, settled));
+        }
+    }
+
+    // ---- as in any shard
+
+    @Override
+    public @Nullable LiveStream find(StreamName name) {
+        return streams.find(name);
+    }
+
+    @Override
+    public List<LiveStream> list(List<String> prefixes, String after, int limit) {
+        return streams.list(prefixes, after, limit);
+    }
+
+    @Override
+    public Future<LiveStream> findOrCreate(StreamName name) {
+        return streams.findOrCreate(name);
+    }
+
+    @Override
+    public Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes) {
+        return streams.adopt(name, adoption, changes);
+    }
+
+    @Override
+    public Future<Void> release(LiveStream stream, Position entry) {
+        return streams.release(stream, entry);
+    }
+}

@@ -1,0 +1,152 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.remote.ShardReads;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The spread streams that a node knows of. The record of a head on this node is the truth. All others are hints: a shard tells when a stream
+ * that was taken for a whole one is spread, and a member refuses another generation. Any thread.
+ */
+public final class SpreadMap {
+    private static final int HINTS_MAX = 10_000;
+
+    /** Most streams at a time for which all shards are asked. */
+    private static final int SEARCHES_MAX = 16;
+
+    private static final long SEARCH_MS = 1_000;
+
+    private final SpreadPorts ports;
+    private final IntFunction<@Nullable LocalMembers> here;
+    private final Map<StreamName, Spread> hints = new ConcurrentHashMap<>();
+    private final Map<StreamName, Future<Void>> searches = new ConcurrentHashMap<>();
+
+    /** @param here gives a shard that this node serves; null for others */
+    public SpreadMap(SpreadPorts ports, IntFunction<@Nullable LocalMembers> here) {
+        this.ports = ports;
+        this.here = here;
+    }
+
+    /** The shard of a member. */
+    public int shardOf(StreamName name, int member) {
+        return Spread.shardOf(name, member, ports.shards().count());
+    }
+
+    /** The member with that number, in whatever state, if it is on this node; else null. */
+    public @Nullable LiveStream member(StreamName name, int index) {
+        LocalMembers shard = here.apply(shardOf(name, index));
+        LiveStream stream = shard == null ? null : shard.find(name);
+        Membership member = stream == null ? null : stream.membership();
+        return member != null && member.index() == index ? stream : null;
+    }
+
+    /** The live spread stream of that name; null if none is known. */
+    public @Nullable Spread known(StreamName name) {
+        if (here.apply(shardOf(name, 0)) == null) {
+            return hints.get(name);
+        }
+        LiveStream head = member(name, 0);
+        return head == null || !Objects.requireNonNull(head.membership()).isLive() ? null : Spread.of(head);
+    }
+
+    public void learn(Spread spread) {
+        if (hints.size() >= HINTS_MAX) {
+            hints.clear();
+        }
+        hints.put(spread.name(), spread);
+    }
+
+    public void forget(StreamName name) {
+        hints.remove(name);
+    }
+
+    /** Has a member looked for that another node has missed here. It may be lost, and is then made anew. */
+    public void missed(StreamName name, int member) {
+        var unused = ports.shards().at(shardOf(name, member), MemberCalls.class).conform(name);
+    }
+
+    /** Asks the shards behind a stream's own whether they have members, because its own doesn't answer. Never fails. */
+    public Future<Void> search(StreamName name) {
+        Promise<Void> ended = Promise.promise();
+        Future<Void> running =
+                searches.size() >= SEARCHES_MAX ? Future.succeededFuture() : searches.putIfAbsent(name, ended.future());
+        if (running != null) {
+            return ports.callers().here(running);
+        }
+        List<Future<Spread>> asked = IntStream.range(
+                        1, (int) Math.min(ports.shards().count(), Setting.STRIPES_MAX))
+                .mapToObj(member -> ports.record(shardOf(name, member), name)
+                        .map(record -> record.map(Spread::of).orElseThrow()))
+                .toList();
+        ports.within(SEARCH_MS, Future.any(asked).<Void>mapEmpty(), Future::succeededFuture)
+                .onComplete(over -> {
+                    asked.stream().filter(Future::succeeded).findFirst().ifPresent(found -> learn(found.result()));
+                    searches.remove(name);
+                    ended.complete();
+                });
+        return ended.future();
+    }
+
+    /** Asks the head. Fails unless the stream is spread. */
+    Future<SpreadStream> ask(StreamName name) {
+        return ports.record(shardOf(name, 0), name).map(record -> {
+            Spread spread = record.map(Spread::of)
+                    .orElseThrow(() ->
+                            record.filter(whole -> whole.membership() == null).isPresent()
+                                    ? Spread.isNot(name)
+                                    : Problem.noStream(name));
+            learn(spread);
+            return stream(spread);
+        });
+    }
+
+    SpreadStream stream(Spread spread) {
+        return new SpreadStream(spread, ports, () -> hints.remove(spread.name(), spread));
+    }
+
+    /** Runs one of two reads, depending on whether a stream is spread. Goes on with the other if that turns out to be wrong. */
+    <T> Future<T> either(StreamName name, Supplier<Future<T>> whole, Function<SpreadStream, Future<T>> spread) {
+        Spread known = known(name);
+        return known == null
+                ? asWhole(name, whole, spread)
+                : spread.apply(stream(known))
+                        .recover(failure -> isOutdated(known, failure)
+                                ? asWhole(name, whole, spread)
+                                : Future.failedFuture(failure));
+    }
+
+    private boolean isOutdated(Spread used, Throwable failure) {
+        return SpreadPorts.is(Problem.Kind.NOT_FOUND, failure) && !used.equals(known(used.name()));
+    }
+
+    private <T> Future<T> asWhole(
+            StreamName name, Supplier<Future<T>> whole, Function<SpreadStream, Future<T>> spread) {
+        LiveStream head = member(name, 0);
+        Problem refusal = head == null ? null : ShardReads.refusalAsWhole(head);
+        Future<T> read = refusal == null ? whole.get() : Future.failedFuture(refusal);
+        return read.succeeded()
+                ? read
+                : read.recover(failure -> {
+                    Spread told = Spread.toldBy(name, failure);
+                    if (told == null) {
+                        return Future.failedFuture(failure);
+                    }
+                    learn(told);
+                    return spread.apply(stream(told));
+                });
+    }
+}

@@ -1,0 +1,105 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The place of a reader in a spread stream: a position up to which the reader has the events of all members, and the place in each member. Its
+ * cursor has a floor for each member that is further. With an acceptance window, a member's place is an entry id and a position, so the
+ * cursor may have a second row of floors. Mutable; one owner.
+ */
+final class SpreadPlace {
+    private final Spread spread;
+
+    /** In each member, the reader has the events with ids up to here. */
+    private final Position[] ids;
+
+    /** With a window, also those with entry ids up to here. */
+    private final Position[] entries;
+
+    private Position position;
+
+    SpreadPlace(Spread spread, Position position) {
+        this.spread = spread;
+        this.position = position;
+        ids = new Position[spread.members()];
+        entries = new Position[spread.members()];
+        Arrays.fill(ids, Position.ZERO);
+        Arrays.fill(entries, Position.ZERO);
+    }
+
+    /** @throws Problem bad request, if the cursor has floors that this stream's don't have */
+    static SpreadPlace at(Spread spread, Cursor cursor) {
+        SpreadPlace place = new SpreadPlace(spread, cursor.position());
+        List<Position> floors = cursor.floors();
+        int members = spread.members();
+        if (!floors.isEmpty() && floors.size() != members && !(spread.windowed() && floors.size() == 2 * members)) {
+            throw Problem.badParameter(
+                    "after", "the cursor isn't one of stream '" + spread.name() + "' as a whole; it may be cut short");
+        }
+        for (int i = 0; i < floors.size(); i++) {
+            (spread.windowed() && i < members ? place.entries : place.ids)[i % members] = floors.get(i);
+        }
+        return place;
+    }
+
+    Position position() {
+        return position;
+    }
+
+    /** Notes that the reader has the events of all members up to a position. */
+    void pass(Position through) {
+        position = Position.max(position, through);
+    }
+
+    /** Notes that the reader has a member's events up to an id. */
+    void pass(int member, Position id) {
+        ids[member] = Position.max(ids[member], id);
+    }
+
+    /** Notes that the reader has a member's events up to a cursor of that member. */
+    void pass(int member, Cursor own) {
+        pass(member, own.position());
+        if (!own.floors().isEmpty()) {
+            entries[member] = Position.max(entries[member], own.floors().get(0));
+        }
+    }
+
+    /** Notes that the reader doesn't have an event above the position after all, nor later ones of its member. */
+    void lack(int member, Position id, Position entry) {
+        ids[member] = Position.min(ids[member], id.previous());
+        entries[member] = Position.min(entries[member], entry.previous());
+    }
+
+    /** The reader's cursor in one member. */
+    Cursor in(int member) {
+        Position through = Position.max(position, ids[member]);
+        return new Cursor(
+                spread.generation(), through, entries[member].isAfter(through) ? List.of(entries[member]) : List.of());
+    }
+
+    Cursor cursor() {
+        boolean idsAreFurther = anyIsFurther(ids);
+        List<Position> floors = new ArrayList<>();
+        if (spread.windowed() && (idsAreFurther || anyIsFurther(entries))) {
+            floors.addAll(List.of(entries));
+        }
+        if (idsAreFurther) {
+            floors.addAll(List.of(ids));
+        }
+        return new Cursor(spread.generation(), position, floors);
+    }
+
+    private boolean anyIsFurther(Position[] floors) {
+        for (Position floor : floors) {
+            if (floor.isAfter(position)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,150 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.View;
+import dev.tidemark.remote.ShardReads;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Reads a range of a spread stream. The read first asks all members for their newest events, and has all reach the greatest. It is complete
+ * only if it has covered its range up to there. A member that is away is never skipped: it may have acknowledged events.
+ */
+final class SpreadRange implements Reads.Scan {
+    private final SpreadStream stream;
+    private final View view;
+    private final Position through;
+    private final RisingMerge merge;
+
+    /** False if there are events in the range that this read can't give. */
+    private final boolean whole;
+
+    private long limit;
+
+    private SpreadRange(SpreadStream stream, Cursor after, Position through, View view, boolean whole, long limit) {
+        this.stream = stream;
+        this.view = view;
+        this.through = through;
+        this.whole = whole;
+        this.limit = limit;
+        merge = new RisingMerge(stream.spread, SpreadPlace.at(stream.spread, after));
+        merge.lanes.forEach(this::endIfThrough);
+    }
+
+    /** Starts a read. Fails if a member is away, if the start is ahead of the stream, or if events after a cursor have expired. */
+    static Future<Reads.Scan> start(SpreadStream stream, ReadRequest request, Supplier<ReadRequest.Bounds> range) {
+        long holdMs = stream.ports.holdMs();
+        return stream.standing(holdMs).compose(standing -> {
+            if (!standing.missing().isEmpty()) {
+                return Future.failedFuture(stream.away(standing.missing()));
+            }
+            ReadRequest.Bounds bounds = range.get();
+            Future<Void> valid =
+                    bounds.fromCursor() ? stream.checkReached(standing, bounds.after()) : Future.succeededFuture();
+            Position newest = Position.max(
+                    standing.newest(), bounds.fromCursor() ? bounds.after().position() : Position.ZERO);
+            return valid.compose(reached -> stream.reach(standing, Position.min(newest, bounds.through()), holdMs))
+                    .map(reached -> scan(stream, request, bounds, reached, newest));
+        });
+    }
+
+    private static Reads.Scan scan(
+            SpreadStream stream, ReadRequest request, ReadRequest.Bounds bounds, Standing standing, Position newest) {
+        Spread spread = stream.spread;
+        Position frontier = Position.max(standing.frontier(), Position.min(newest, standing.lowestFrontier()));
+        Position wanted =
+                Position.min(bounds.through(), spread.windowed() && request.view() == View.SEALED ? frontier : newest);
+        Position through = spread.windowed() ? wanted : Position.min(wanted, frontier);
+        boolean whole = through.equals(wanted)
+                && (standing.unsure().isEmpty() || !bounds.through().isAfter(frontier));
+        Cursor after = bounds.fromEarliest() ? new Cursor(spread.generation(), standing.expired()) : bounds.after();
+        if (request.descending()) {
+            return new FallingRange(stream, after.position(), through, frontier, request, whole);
+        }
+        if (bounds.fromCursor() && !request.continueOnGap()) {
+            checkKept(standing, after, through);
+        }
+        if (!bounds.fromCursor() && !bounds.fromEarliest() && !after.position().isBefore(through)) {
+            // No reader can have reached that time yet.
+            after = new Cursor(spread.generation(), Position.min(after.position(), frontier));
+            return new SpreadRange(stream, after, after.position(), request.view(), whole, request.limit());
+        }
+        // Provisional events come in the order of their arrival. Floors would hide those that an end by id leaves out.
+        Position end = spread.windowed() && request.view() == View.LIVE ? bounds.through() : through;
+        return new SpreadRange(stream, after, end, request.view(), whole, request.limit());
+    }
+
+    private static void checkKept(Standing standing, Cursor after, Position through) {
+        SpreadPlace place = SpreadPlace.at(standing.spread(), after);
+        for (int member = 0; member < standing.spread().members(); member++) {
+            if (Position.min(through, standing.expired(member))
+                    .isAfter(place.in(member).position())) {
+                String id = after.generation().idText(standing.seam().earliest());
+                throw new Problem(
+                                Problem.Kind.EXPIRED,
+                                "events behind the position were removed by retention; the earliest is " + id)
+                        .with("earliest", id);
+            }
+        }
+    }
+
+    private void endIfThrough(Lane lane) {
+        lane.atEnd |= !lane.fetched.position().isBefore(through);
+    }
+
+    @Override
+    public Future<ReadPage> next(int eventsMax, long bytesMax) {
+        PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
+        RisingMerge.Taken taken = merge.take(size, lane -> lane.atEnd);
+        limit -= Slice.count(taken.events());
+        List<Lane> wanted = merge.lanes.stream()
+                .filter(lane -> lane.isEmpty() && !lane.atEnd)
+                .toList();
+        boolean reached = wanted.isEmpty() && merge.lanes.stream().allMatch(Lane::isEmpty);
+        if (reached || limit == 0 || !taken.isEmpty()) {
+            return Future.succeededFuture(new ReadPage(
+                    taken.events(),
+                    taken.gaps(),
+                    merge.cursor(),
+                    reached || limit == 0,
+                    reached && whole,
+                    whole || !reached));
+        }
+        PageSize part = size.among(
+                (int) merge.lanes.stream().filter(lane -> !lane.atEnd).count());
+        return stream.askAll(
+                        stream.ports.holdMs(),
+                        member -> wanted.contains(merge.lanes.get(member))
+                                ? stream.page(member, merge.lanes.get(member).fetched, through, part, false, view, 0)
+                                : null)
+                .compose(pages -> took(wanted, pages)
+                        ? next(eventsMax, bytesMax)
+                        : Future.succeededFuture(
+                                new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false)));
+    }
+
+    /** Puts the pages into their lanes. False if a member has nothing to give now. */
+    private boolean took(List<Lane> wanted, List<Optional<ShardReads.Page>> pages) {
+        for (Lane lane : wanted) {
+            ShardReads.Page found = pages.get(lane.member).orElse(null);
+            if (found == null) {
+                return false;
+            }
+            lane.take(found);
+            lane.through = Position.min(lane.through, through);
+            endIfThrough(lane);
+            if (lane.isEmpty() && !found.page().complete()) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,158 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamCopy;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Verification;
+import dev.tidemark.read.View;
+import dev.tidemark.retention.FoldRequests;
+import io.vertx.core.Future;
+
+/** The reads and folds of all streams of a cluster. Merges the members of spread streams, and passes other streams on. Any event loop. */
+public final class SpreadReads implements Reads, FoldRequests {
+    /** Longest wait for the members' seams. A list of streams must not wait long for one of them. */
+    private static final long SEAM_MS = 1_000;
+
+    private final SpreadMap map;
+    private final Reads whole;
+    private final FoldRequests folds;
+
+    /** @param whole reads streams that aren't spread, and starts all subscriptions */
+    public SpreadReads(SpreadMap map, Reads whole, FoldRequests folds) {
+        this.map = map;
+        this.whole = whole;
+        this.folds = folds;
+    }
+
+    @Override
+    public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
+        return map.either(
+                name,
+                () -> whole.tail(name, n, view, bytesMax),
+                stream -> new SpreadTail(stream, n, view, bytesMax, stream.ports.tailTimeoutMs()).read());
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request) {
+        // A cursor of another generation is a reason to doubt what this node knows, so the members are asked first.
+        return map.either(
+                name,
+                () -> whole.scan(name, request),
+                stream -> SpreadRange.start(stream, request, () -> request.bounds(stream.spread.generation())));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, PositionRange range) {
+        ReadRequest request =
+                new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
+        return map.either(
+                name,
+                () -> whole.scan(name, range),
+                stream -> SpreadRange.start(
+                        stream,
+                        request,
+                        () -> new ReadRequest.Bounds(
+                                new Cursor(stream.spread.generation(), range.after()),
+                                range.through(),
+                                range.after().equals(Position.ZERO),
+                                false)));
+    }
+
+    @Override
+    public Future<Long> length(StreamName name) {
+        return map.either(
+                name,
+                () -> whole.length(name),
+                stream -> stream.fromEach(MemberCalls::length)
+                        .map(lengths ->
+                                lengths.stream().mapToLong(Long::longValue).sum()));
+    }
+
+    @Override
+    public Future<Event> event(StreamName name, String id) {
+        EventId parsed = EventId.parseOrNull(id);
+        // Any member refuses a text that is no id, or the id of a member that doesn't exist.
+        return map.either(
+                name,
+                () -> whole.event(name, id),
+                stream -> stream.call(
+                        parsed == null ? 0 : parsed.node() % stream.members(),
+                        (calls, member) -> calls.event(member, id)));
+    }
+
+    @Override
+    public Future<Seam> seam(StreamName name) {
+        return map.either(
+                name, () -> whole.seam(name), stream -> stream.standing(SEAM_MS).map(Standing::seam));
+    }
+
+    @Override
+    public Future<StreamAudit> audit(StreamName name) {
+        return map.either(
+                name,
+                () -> whole.audit(name),
+                stream -> stream.fromEach(MemberCalls::audit)
+                        .map(audits -> new StreamAudit(
+                                stream.spread.generation(),
+                                audits.stream()
+                                        .mapToLong(StreamAudit::checkedMs)
+                                        .reduce(Long.MAX_VALUE, Math::min),
+                                audits.stream()
+                                        .flatMap(audit -> audit.stripes().stream())
+                                        .toList(),
+                                audits.stream()
+                                        .mapToLong(StreamAudit::archiveMissing)
+                                        .sum())));
+    }
+
+    @Override
+    public Future<Verification> verify(StreamName name) {
+        return map.either(name, () -> whole.verify(name), SpreadReads::oneMemberAtATime);
+    }
+
+    @Override
+    public Future<StreamCopy> copy(StreamName name, Position after) {
+        return map.either(name, () -> whole.copy(name, after), SpreadReads::oneMemberAtATime);
+    }
+
+    private static <T> Future<T> oneMemberAtATime(SpreadStream stream) {
+        return Future.failedFuture(Problem.badParameter(
+                "member",
+                "stream '" + stream.spread.name()
+                        + "' is spread, and each member has an archive of its own; name one with 'member', 0 to "
+                        + (stream.members() - 1)));
+    }
+
+    @Override
+    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
+        return whole.subscribe(name, request, subscriber);
+    }
+
+    /** Makes order final, and folds every member. Gives the watermark of the whole stream. */
+    @Override
+    public Future<Position> foldNow(StreamName name) {
+        return map.either(name, () -> folds.foldNow(name), stream -> {
+            long holdMs = stream.ports.holdMs();
+            return stream.standing(holdMs)
+                    .compose(standing -> stream.reach(standing, standing.newest(), holdMs))
+                    .compose(reached -> stream.fromEach(MemberCalls::fold))
+                    .compose(folded -> stream.standing(holdMs))
+                    .compose(standing -> standing.missing().isEmpty()
+                            ? Future.succeededFuture(standing.seam().watermark())
+                            : Future.failedFuture(stream.away(standing.missing())));
+        });
+    }
+}

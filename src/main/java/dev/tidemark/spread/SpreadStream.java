@@ -1,0 +1,181 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.View;
+import dev.tidemark.remote.ShardReads;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The members of one spread stream, as any node asks them. Holds no state; futures complete on the caller's context. */
+final class SpreadStream {
+    final Spread spread;
+    final SpreadPorts ports;
+    private final Runnable gone;
+
+    /** @param gone is told if the stream turns out to be deleted */
+    SpreadStream(Spread spread, SpreadPorts ports, Runnable gone) {
+        this.spread = spread;
+        this.ports = ports;
+        this.gone = gone;
+    }
+
+    int members() {
+        return spread.members();
+    }
+
+    private int shard(int member) {
+        return Spread.shardOf(spread.name(), member, ports.shards().count());
+    }
+
+    <T> Future<T> call(int member, BiFunction<MemberCalls, StreamId, Future<T>> call) {
+        return checked(member, () -> call.apply(ports.shards().at(shard(member), MemberCalls.class), spread.id()));
+    }
+
+    /**
+     * Reads a page of one member. Nothing is refused because events are gone: the gaps stand in the page.
+     *
+     * @param through inclusive; {@link Position#MAX} for the tail
+     */
+    Future<ShardReads.Page> page(
+            int member, Cursor after, Position through, PageSize size, boolean descending, View view, long waitMs) {
+        String before =
+                through.equals(Position.MAX) ? null : new Cursor(spread.generation(), through.next()).toString();
+        ReadRequest request =
+                new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true);
+        ShardReads reads = ports.shards().at(shard(member), ShardReads.class);
+        return checked(member, () -> reads.page(spread.id(), request, size.events(), size.bytes(), waitMs));
+    }
+
+    /** Only the head knows whether a member that isn't found was deleted or lost. A lost one is made anew, and announces its loss. */
+    private <T> Future<T> checked(int member, Supplier<Future<T>> call) {
+        return call.get()
+                .recover(failure -> !SpreadPorts.is(Problem.Kind.NOT_FOUND, failure)
+                        ? Future.failedFuture(failure)
+                        : ports.record(shard(0), spread.name()).compose(head -> {
+                            if (!head.map(Spread::of).equals(Optional.of(spread))) {
+                                gone.run();
+                                return Future.failedFuture(
+                                        Problem.notFound("stream '" + spread.name() + "' was deleted"));
+                            }
+                            return ports.shards()
+                                    .at(shard(member), MemberCalls.class)
+                                    .conform(spread.name())
+                                    .compose(there -> call.get());
+                        }));
+    }
+
+    /**
+     * Asks all members at once. The answer of a member that is silent or unavailable is empty. Other failures fail the whole.
+     *
+     * @param ask gives a member's answer, or null if that member isn't asked
+     */
+    <T> Future<List<Optional<T>>> askAll(long timeoutMs, IntFunction<@Nullable Future<T>> ask) {
+        List<Future<Optional<T>>> asked = new ArrayList<>();
+        for (int member = 0; member < members(); member++) {
+            Future<T> answer = ask.apply(member);
+            asked.add(
+                    answer == null
+                            ? Future.succeededFuture(Optional.empty())
+                            : answer.map(Optional::of)
+                                    .recover(failure -> SpreadPorts.isPassing(failure)
+                                            ? Future.succeededFuture(Optional.empty())
+                                            : Future.failedFuture(failure)));
+        }
+        return ports.within(timeoutMs, Future.all(asked).<Void>mapEmpty(), Future::succeededFuture)
+                .map(ended -> asked.stream()
+                        .map(one -> one.succeeded() ? one.result() : Optional.<T>empty())
+                        .toList());
+    }
+
+    /** Asks all members, and fails unless all answer. */
+    <T> Future<List<T>> fromEach(BiFunction<MemberCalls, StreamId, Future<T>> call) {
+        List<Future<T>> asked = IntStream.range(0, members())
+                .mapToObj(member -> call(member, call))
+                .toList();
+        return Future.all(asked).map(all -> all.list());
+    }
+
+    /** Tells all members the news, and asks where they stand. */
+    Future<Standing> tell(MemberCalls.News news, long timeoutMs) {
+        return askAll(timeoutMs, member -> call(member, (calls, id) -> calls.reach(id, news, 0)))
+                .map(states -> new Standing(spread, states));
+    }
+
+    Future<Standing> standing(long timeoutMs) {
+        return tell(MemberCalls.News.NONE, timeoutMs);
+    }
+
+    /**
+     * Makes order final up to a position that a member has named, as far as that is possible in time. With an acceptance window only time
+     * does that, so nothing waits.
+     */
+    Future<Standing> reach(Standing before, Position newest, long timeoutMs) {
+        MemberCalls.News news = new MemberCalls.News(newest, before.frontier(), 0);
+        long waitMs = spread.windowed() ? 0 : Math.max(1, Math.min(timeoutMs, ports.tailTimeoutMs()) * 3 / 4);
+        return askAll(
+                        timeoutMs,
+                        member -> before.isBelow(member, newest)
+                                ? call(member, (calls, id) -> calls.reach(id, news, waitMs))
+                                : null)
+                .map(before::updated);
+    }
+
+    /** The problem of a read that needs members which don't answer. */
+    Problem away(List<Integer> members) {
+        return new Problem(
+                        Problem.Kind.UNAVAILABLE,
+                        "stream '" + spread.name()
+                                + "' can't be read in order now: there is no answer from its members " + members)
+                .with("missing_members", members);
+    }
+
+    /**
+     * Fails if no reader can have reached a cursor. The member that would have given it has the last word, because its answer here may have
+     * come from a node that has just lost it.
+     */
+    Future<Void> checkReached(Standing standing, Cursor cursor) {
+        SpreadPlace place = SpreadPlace.at(spread, cursor);
+        Position furthest = standing.furthest();
+        for (int member = 0; member < members(); member++) {
+            boolean gave = !cursor.position().isAfter(furthest)
+                    || EventId.of(cursor.position()).node() % members() == member;
+            if (gave && place.in(member).position().isAfter(furthest)) {
+                if (!standing.has(member)) {
+                    if (cursor.position().isAfter(furthest)) {
+                        return Future.failedFuture(away(standing.missing()));
+                    }
+                    continue;
+                }
+                List<Integer> doubted = standing.missing().isEmpty() ? List.of(member) : standing.missing();
+                return page(member, place.in(member), Position.MAX, new PageSize(1, 1), false, View.SEALED, 0)
+                        .transform(asked -> Future.failedFuture(
+                                asked.failed()
+                                                && SpreadPorts.is(Problem.Kind.POSITION_AHEAD, asked.cause())
+                                                && standing.missing().isEmpty()
+                                        ? ahead(standing)
+                                        : away(doubted)));
+            }
+        }
+        return Future.succeededFuture();
+    }
+
+    private Problem ahead(Standing standing) {
+        Cursor last = new Cursor(spread.generation(), standing.newest());
+        return new Problem(
+                        Problem.Kind.POSITION_AHEAD,
+                        "the position is ahead of stream '" + spread.name() + "'; its last cursor is " + last)
+                .with("cursor", last.toString());
+    }
+}

@@ -1,0 +1,250 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads the newest N events of a spread stream in two phases. First, every member names the ids of its newest N events. Then the members give
+ * the payloads of the overall newest N, and no others. A member that is silent is left out, and the answer names it.
+ */
+final class SpreadTail {
+    /** Time for a later phase, if the first one has used up all. */
+    private static final long LATE_MS = 400;
+
+    /** Bytes that the mark of a provisional event takes, rounded up. */
+    private static final int MARK_BYTES = 20;
+
+    private final SpreadStream stream;
+    private final Spread spread;
+    private final int n;
+    private final View view;
+    private final long bytesMax;
+    private final long timeoutMs;
+    private final long beganNs;
+
+    /** @param timeoutMs longest time that a member may take, for all phases together */
+    SpreadTail(SpreadStream stream, int n, View view, long bytesMax, long timeoutMs) {
+        this.stream = stream;
+        this.n = n;
+        this.view = view;
+        this.bytesMax = bytesMax;
+        this.timeoutMs = timeoutMs;
+        spread = stream.spread;
+        beganNs = stream.ports.clock().monotonicNs();
+    }
+
+    /** An event of the tail. */
+    record Key(int member, Position id, int bytes) {}
+
+    /**
+     * The result of the first phase.
+     *
+     * @param keys the chosen events, rising
+     * @param answers by member; empty for one that is missing
+     * @param frontier the position up to which order is final
+     */
+    record Choice(
+            List<Key> keys,
+            List<Optional<MemberCalls.Keys>> answers,
+            Standing standing,
+            Position frontier,
+            boolean complete) {}
+
+    Future<TailAnswer> read() {
+        return choose().compose(this::fetch);
+    }
+
+    private long leftMs() {
+        return Math.max(LATE_MS, stream.ports.leftMs(beganNs, timeoutMs));
+    }
+
+    // ---- phase one
+
+    Future<Choice> choose() {
+        if (view == View.LIVE) {
+            return choose(Position.MAX, member -> true);
+        }
+        return stream.standing(timeoutMs)
+                .compose(standing -> stream.reach(standing, standing.newest(), leftMs() / 2))
+                .compose(standing -> choose(standing.frontier(), standing::has));
+    }
+
+    private Future<Choice> choose(Position top, IntPredicate asked) {
+        return stream.askAll(
+                        leftMs(),
+                        member -> asked.test(member)
+                                ? stream.call(member, (calls, id) -> calls.keys(id, n, top, bytesMax))
+                                : null)
+                .map(answers -> choose(answers, top));
+    }
+
+    private Choice choose(List<Optional<MemberCalls.Keys>> answers, Position top) {
+        Standing standing = new Standing(
+                spread,
+                answers.stream()
+                        .map(answer -> answer.map(MemberCalls.Keys::before))
+                        .toList());
+        Position frontier = top.equals(Position.MAX) ? standing.frontier() : top;
+        Position expired = standing.expired();
+        Position unsure = Position.ZERO;
+        List<Key> all = new ArrayList<>();
+        for (int member = 0; member < answers.size(); member++) {
+            MemberCalls.Keys keys = answers.get(member).orElse(null);
+            for (int i = 0; keys != null && i < keys.ids().size(); i++) {
+                if (keys.ids().get(i).isAfter(expired)) {
+                    all.add(new Key(member, keys.ids().get(i), keys.bytes().get(i)));
+                }
+            }
+            unsure = Position.max(unsure, keys == null ? Position.MAX : keys.unsureThrough());
+        }
+        all.sort(Comparator.comparing(Key::id));
+        List<Key> newest = all.subList(Math.max(0, all.size() - n), all.size());
+        List<Key> fitting = fitting(newest, frontier);
+        Position wantedAbove = newest.size() < n
+                ? expired
+                : n == 0 ? Position.MAX.previous() : newest.get(0).id().previous();
+        return new Choice(
+                fitting, answers, standing, frontier, fitting.size() == newest.size() && !unsure.isAfter(wantedAbove));
+    }
+
+    /** The newest of the events that fit into an answer. */
+    private List<Key> fitting(List<Key> keys, Position frontier) {
+        long room = bytesMax;
+        int floorBytes = (spread.windowed() ? 2 : 1) * spread.members() * Cursor.FLOOR_LENGTH + MARK_BYTES;
+        for (int i = keys.size() - 1; i >= 0; i--) {
+            room -= keys.get(i).bytes() + (keys.get(i).id().isAfter(frontier) ? floorBytes : 0);
+            if (room < 0) {
+                return keys.subList(i + 1, keys.size());
+            }
+        }
+        return keys;
+    }
+
+    // ---- phase two
+
+    Future<TailAnswer> fetch(Choice choice) {
+        Map<Integer, List<Key>> byMember = choice.keys.stream().collect(Collectors.groupingBy(Key::member));
+        return stream.askAll(leftMs(), member -> {
+                    List<Key> keys = byMember.get(member);
+                    return keys == null
+                            ? null
+                            : between(
+                                    stream,
+                                    keys.get(0).id(),
+                                    keys.get(keys.size() - 1).id(),
+                                    bytesMax);
+                })
+                .map(found -> answer(
+                        choice,
+                        found,
+                        member -> byMember.containsKey(member)
+                                && found.get(member).isEmpty()));
+    }
+
+    /**
+     * The events of one member from one id to another, both included, rising. They are found also after a take-over or a trim.
+     *
+     * @param bytesMax older events than fit in about so many bytes of JSON are left out
+     */
+    static Future<List<Slice>> between(SpreadStream stream, Position first, Position last, long bytesMax) {
+        return between(stream, EventId.of(first).node(), first, last, bytesMax);
+    }
+
+    private static Future<List<Slice>> between(
+            SpreadStream stream, int member, Position first, Position last, long bytesMax) {
+        Cursor after = new Cursor(stream.spread.generation(), first.previous());
+        PageSize size = new PageSize(Limits.TAIL_MAX, Math.min(bytesMax, ReadPace.DEFAULT.pageBytes()));
+        return stream.page(member, after, last, size, true, View.LIVE, 0).compose(found -> {
+            ReadPage page = found.page();
+            Position rest = page.cursor().position().previous();
+            long room = bytesMax - Slice.jsonBytes(page.events());
+            boolean hasFirst =
+                    !page.events().isEmpty() && page.events().get(0).first().equals(first);
+            if (page.end() || hasFirst || room <= 0 || !rest.isBefore(last) || rest.isBefore(first)) {
+                return Future.succeededFuture(page.events());
+            }
+            return between(stream, member, first, rest, room)
+                    .map(older -> Stream.concat(older.stream(), page.events().stream())
+                            .toList());
+        });
+    }
+
+    private TailAnswer answer(Choice choice, List<Optional<List<Slice>>> found, IntPredicate failed) {
+        Map<Position, Slice> payloads = new HashMap<>();
+        for (List<Slice> slices : found.stream().flatMap(Optional::stream).toList()) {
+            for (EventRun run = EventRun.rising(slices); !run.isEmpty(); run.advance()) {
+                payloads.put(run.id(), run.alone());
+            }
+        }
+        List<Slice> events = choice.keys.stream()
+                .map(key -> payloads.get(key.id()))
+                .filter(Objects::nonNull)
+                .toList();
+        Standing standing = choice.standing.without(failed);
+        // A reader who goes on from this tail gets the events that are left out.
+        boolean hasAll = standing.missing().isEmpty() && events.size() == choice.keys.size();
+        Position position = hasAll || choice.keys.isEmpty()
+                ? choice.frontier
+                : Position.min(choice.frontier, choice.keys.get(0).id().previous());
+        SpreadPlace place = new SpreadPlace(spread, position);
+        for (int member = 0; member < spread.members(); member++) {
+            place.pass(
+                    member,
+                    choice.answers.get(member).map(MemberCalls.Keys::cursor).orElse(place.in(member)));
+        }
+        choice.keys.stream()
+                .filter(key -> !payloads.containsKey(key.id()))
+                .forEach(key -> place.lack(key.member(), key.id(), key.id()));
+        Cursor end = place.cursor();
+        return new TailAnswer(
+                spread.id(), given(events, place, choice.frontier), choice.complete && hasAll, 0, end, standing.seam());
+    }
+
+    /** Gives each event its cursor, going back from the place behind all of them. */
+    private List<Slice> given(List<Slice> events, SpreadPlace place, Position frontier) {
+        if (events.isEmpty()) {
+            return List.of();
+        }
+        Cursor[] cursors = new Cursor[events.size()];
+        for (int i = events.size() - 1; i >= 0; i--) {
+            Slice event = events.get(i);
+            cursors[i] = event.first().isAfter(place.position())
+                    ? place.cursor()
+                    : new Cursor(spread.generation(), event.first());
+            place.lack(
+                    EventId.of(event.first()).node(),
+                    event.first(),
+                    event.chunk().entry(event.from()));
+        }
+        ChunkBuilder given =
+                ChunkBuilder.inGivenOrder(spread.generation(), events.size(), (int) Slice.jsonBytes(events) + 512);
+        for (int i = 0; i < cursors.length; i++) {
+            Slice event = events.get(i);
+            given.addGiven(
+                    event.chunk(),
+                    event.from(),
+                    cursors[i].bytes(),
+                    event.first().isAfter(frontier));
+        }
+        return List.of(given.view().slice());
+    }
+}

@@ -1,0 +1,35 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.View;
+import dev.tidemark.relay.Feed;
+import dev.tidemark.relay.Upstream;
+import dev.tidemark.remote.ShardReads;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/** Gives a node's relays the events of spread streams, and passes other streams on. */
+public final class SpreadUpstream implements Upstream {
+    private final SpreadMap map;
+    private final Upstream whole;
+
+    public SpreadUpstream(SpreadMap map, Upstream whole) {
+        this.map = map;
+        this.whole = whole;
+    }
+
+    @Override
+    public Future<ShardReads.Start> start(StreamName name, SubscribeRequest request) {
+        return map.either(name, () -> whole.start(name, request), stream -> new SpreadStart(stream, request).find());
+    }
+
+    @Override
+    public Feed open(ShardReads.Start start, @Nullable Cursor after, View view) {
+        Spread spread = Spread.parseOrNull(start.stream().name(), start.spread());
+        return spread == null
+                ? whole.open(start, after, view)
+                : new SpreadFeed(map.stream(spread), after, view, start.seam());
+    }
+}

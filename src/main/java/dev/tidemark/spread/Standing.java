@@ -1,0 +1,179 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.read.Seam;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Where the members of a spread stream stand.
+ *
+ * @param states by member; empty for one that didn't answer
+ */
+record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
+    /** The same with newer answers. */
+    Standing updated(List<Optional<MemberCalls.MemberState>> newer) {
+        return new Standing(
+                spread,
+                members().mapToObj(i -> newer.get(i).or(() -> states.get(i))).toList());
+    }
+
+    /** The same without the answers of some members. */
+    Standing without(IntPredicate lost) {
+        return new Standing(
+                spread,
+                members()
+                        .mapToObj(i -> lost.test(i) ? Optional.<MemberCalls.MemberState>empty() : states.get(i))
+                        .toList());
+    }
+
+    private IntStream members() {
+        return IntStream.range(0, spread.members());
+    }
+
+    boolean has(int member) {
+        return states.get(member).isPresent();
+    }
+
+    List<Integer> missing() {
+        return members().filter(member -> !has(member)).boxed().toList();
+    }
+
+    /** The members that are missing, or that may have newer events than they know. */
+    List<Integer> unsure() {
+        return members()
+                .filter(member -> states.get(member)
+                        .filter(state -> state.own().current())
+                        .isEmpty())
+                .boxed()
+                .toList();
+    }
+
+    /** True if a member has answered with a frontier below a position. */
+    boolean isBelow(int member, Position position) {
+        return states.get(member)
+                .filter(state -> state.own().seam().frontier().isBefore(position))
+                .isPresent();
+    }
+
+    /** Position up to which retention has removed a member's events. */
+    Position expired(int member) {
+        return states.get(member).map(state -> state.own().expired()).orElse(Position.ZERO);
+    }
+
+    private Position highest(Function<MemberCalls.MemberState, Position> of) {
+        return states.stream().flatMap(Optional::stream).map(of).reduce(Position.ZERO, Position::max);
+    }
+
+    private List<Seam> seams() {
+        return states.stream()
+                .flatMap(Optional::stream)
+                .map(state -> state.own().seam())
+                .toList();
+    }
+
+    /** The newest event, or the end of a later loss. */
+    Position newest() {
+        return highest(state -> state.own().seam().tail());
+    }
+
+    /** The highest position that a reader can have reached. */
+    Position furthest() {
+        return Position.max(newest(), highest(state -> state.own().seam().frontier()));
+    }
+
+    /** The lowest frontier of the members that have answered; {@link Position#MAX} if none has. */
+    Position lowestFrontier() {
+        return seams().stream().map(Seam::frontier).reduce(Position.MAX, Position::min);
+    }
+
+    /** The position up to which order is final. A member that is missing holds it where all were last known to be. */
+    Position frontier() {
+        Position known = highest(MemberCalls.MemberState::sealed);
+        return missing().isEmpty() ? Position.min(newest(), Position.max(known, lowestFrontier())) : known;
+    }
+
+    /** The highest position that any member has pruned. The stream begins there, so that its beginning has no holes. */
+    Position expired() {
+        return highest(state -> state.own().expired());
+    }
+
+    long caughtUpMs() {
+        return states.stream()
+                .flatMap(Optional::stream)
+                .mapToLong(MemberCalls.MemberState::caughtUpMs)
+                .reduce(0, Math::max);
+    }
+
+    /** The seam of the whole stream. */
+    Seam seam() {
+        List<Seam> seams = seams();
+        Position earliest = first(seams, Seam::earliest);
+        List<Gap> losses = new ArrayList<>();
+        members()
+                .forEach(member -> states.get(member)
+                        .ifPresent(state -> state.own().seam().losses().forEach(loss -> losses.add(loss.of(member)))));
+        losses.sort(Comparator.comparing(Gap::from));
+        return new Seam(
+                earliest.equals(Position.ZERO) || earliest.isAfter(expired()) ? earliest : firstKept(seams),
+                watermark(seams),
+                first(seams, Seam::firstLive),
+                frontier(),
+                newest(),
+                sum(seams, Seam::liveEvents),
+                sum(seams, Seam::archivedEvents),
+                sum(seams, Seam::appended),
+                sum(seams, Seam::liveBytes),
+                sum(seams, Seam::archiveBytes),
+                sum(seams, Seam::newestFileBytes),
+                seams.stream().mapToLong(Seam::foldLagMs).reduce(0, Math::max),
+                lastFold(seams),
+                sum(seams, Seam::overRetained),
+                losses,
+                spread.generation(),
+                missing());
+    }
+
+    /** The earliest event, while some members still have events that others have pruned beyond. */
+    private Position firstKept(List<Seam> seams) {
+        return first(seams, seam -> seam.earliest().isAfter(expired()) ? seam.earliest() : Position.ZERO);
+    }
+
+    /** Every event up to here is archived. A member that has archived all its events holds nothing back below its frontier. */
+    private Position watermark(List<Seam> seams) {
+        Position highest = seams.stream().map(Seam::watermark).reduce(Position.ZERO, Position::max);
+        return missing().isEmpty()
+                ? seams.stream()
+                        .map(seam -> seam.tail().isAfter(seam.watermark()) ? seam.watermark() : seam.frontier())
+                        .reduce(highest, Position::min)
+                : Position.ZERO;
+    }
+
+    /** A fold that failed, or else the last one. */
+    private static Seam.LastFold lastFold(List<Seam> seams) {
+        return seams.stream()
+                .map(Seam::lastFold)
+                .max(Comparator.comparing((Seam.LastFold fold) -> fold.outcome().equals("failed"))
+                        .thenComparingLong(Seam.LastFold::atMs))
+                .orElse(new Seam.LastFold("none", 0, ""));
+    }
+
+    private static Position first(List<Seam> seams, Function<Seam, Position> of) {
+        return seams.stream()
+                .map(of)
+                .filter(Position.ZERO::isBefore)
+                .reduce(Position::min)
+                .orElse(Position.ZERO);
+    }
+
+    private static long sum(List<Seam> seams, ToLongFunction<Seam> of) {
+        return seams.stream().mapToLong(of).sum();
+    }
+}
