@@ -136,6 +136,11 @@ public final class LocalShards implements ShardHost {
         return "shard-" + shard;
     }
 
+    /** The memory that the shards share with the rest of the node. */
+    public MemoryPool memory() {
+        return memory;
+    }
+
     public Map<Integer, Backend> served() {
         return Collections.unmodifiableMap(served);
     }

@@ -22,6 +22,7 @@ import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
+import dev.tidemark.relay.Relays;
 import dev.tidemark.retention.FoldRequests;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -30,13 +31,16 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of all shards that are served on this node, as those of one server. Each call goes to the shard of its stream. Any thread. */
+/** The streams of all shards that are served on this node, as those of one server. Each call goes to the shard of its stream, and each
+ * subscription to the relays. Any thread. */
 public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
+    private final Relays relays;
 
     /** @param served the shards that are here at each moment */
-    public NodeStreams(Map<Integer, Backend> served, int shards) {
+    public NodeStreams(Map<Integer, Backend> served, int shards, Relays relays) {
+        this.relays = relays;
         this.served = served;
         this.shards = shards;
     }
@@ -140,7 +144,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     @Override
     public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
-        return of(name).reads().subscribe(name, request, subscriber);
+        return relays.subscribe(name, request, subscriber);
     }
 
     @Override

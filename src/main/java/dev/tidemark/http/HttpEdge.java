@@ -99,7 +99,7 @@ public final class HttpEdge extends VerticleBase {
         this.limits = limits;
         spreads = backend.spreading() == null ? null : backend.spreading().map();
         admission = new Admission(options);
-        follow = new FollowRoutes(backend.reads(), limits, options, clock);
+        follow = new FollowRoutes(backend, limits, options, clock);
         routes = new Routes(vertx, backend, follow, options.limits(), figures, clock);
     }
 

@@ -11,12 +11,16 @@ import dev.tidemark.cluster.NodeStreams;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.Scrape;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.relay.Relays;
+import dev.tidemark.relay.ShardUpstream;
+import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -32,6 +36,7 @@ import dev.tidemark.shard.Shard;
 import dev.tidemark.spread.SpreadMap;
 import dev.tidemark.spread.SpreadPorts;
 import dev.tidemark.spread.SpreadReads;
+import dev.tidemark.spread.SpreadUpstream;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -43,6 +48,7 @@ import java.net.UnknownHostException;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -195,16 +201,21 @@ final class ClusterNode extends Service {
         LinkedShards calls = new LinkedShards(
                 vertx, Shard.CALLS, new LinkedShards.Ports(node, shards.called(), dialer, holdMs, clock));
         long tailMs = configuration.get(ConfigurationKey.TAIL_TIMEOUT);
-        SpreadPorts cluster = new SpreadPorts(calls, new VertxLoops(vertx), callers, clock, holdMs, tailMs);
+        VertxLoops loops = new VertxLoops(vertx);
+        SpreadPorts cluster = new SpreadPorts(calls, loops, callers, clock, holdMs, tailMs);
         shards.join(cluster);
         SpreadMap spreads = new SpreadMap(cluster, shards::members);
-        NodeStreams streams = new NodeStreams(shards.served(), node.shards());
+        Upstream upstream = new SpreadUpstream(spreads, new ShardUpstream(calls, loops));
+        Relays relays = NodeRelays.of(
+                upstream, node, shards.memory(), configuration.get(ConfigurationKey.MEMORY_MAX), loops, clock);
+        NodeStreams streams = new NodeStreams(shards.served(), node.shards(), relays);
         SpreadReads reads = new SpreadReads(spreads, streams, streams);
+        Consumer<Scrape> process = new ProcessMetrics(edges.view())::measure;
         Health health = new NodeHealth(
                 shards.served(),
                 node,
                 calls.figures,
-                new ProcessMetrics(edges.view())::measure,
+                process.andThen(out -> ProcessMetrics.relays(relays, out)),
                 () -> untrusted,
                 edges::warnings,
                 clock);

@@ -63,6 +63,8 @@ class ForwardingIT {
     @BeforeEach
     void createStream() {
         edge.reads.stream("s").with("0");
+        // Subscriptions are forwarded only to an owner of a version without links.
+        edge.shards.takesCalls = false;
     }
 
     @AfterEach
@@ -163,6 +165,32 @@ class ForwardingIT {
             assertTrue(socket.next().compressed());
             subscription.play(s -> s.closed(Problem.notFound("deleted"), subscription.cursor()));
             assertEquals(4504, socket.closeCode());
+        }
+    }
+
+    @Test
+    void aSubscriptionStaysOnItsNodeIfTheOwnerTakesCalls() throws Exception {
+        edge.shards.takesCalls = true;
+        edge.shards.url = null;
+        for (String request : List.of(FOLLOW, RawWebSocket.handshake(edge.port, SUBSCRIBE))) {
+            try (RawClient client = edge.raw().send(request)) {
+                edge.subscription().hello();
+                assertEquals(
+                        request.equals(FOLLOW) ? 200 : 101, client.answer(false).status());
+            }
+        }
+    }
+
+    @Test
+    void anEventStreamThatFindsNoOwnerIsToldToComeAgain() throws Exception {
+        edge.shards.takesCalls = true;
+        try (RawClient client = edge.raw().send(FOLLOW)) {
+            var subscription = edge.subscription();
+            subscription.play(
+                    s -> s.interrupted(new Problem(Problem.Kind.UNAVAILABLE, "no owner"), subscription.cursor()));
+            RawClient.Answer answer = client.answer();
+            assertEquals(200, answer.status(), "a browser gives up after any other status");
+            assertTrue(answer.text().contains("event: error"), answer::text);
         }
     }
 

@@ -4,13 +4,13 @@ import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.Backend;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowFigures.Closed;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 /** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and keeps those of this event loop. */
 public final class FollowRoutes {
     private static final List<String> WEB_SOCKET =
-            List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat");
+            List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat", "member");
     private static final List<String> EVENT_STREAM =
-            List.of("after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id");
+            List.of("after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
     /** Followers have their turn with one in so many ticks, so that thousands of idle ones cost little. */
@@ -40,7 +40,7 @@ public final class FollowRoutes {
     private static final String STOPPING = "the server is stopping";
 
     public final FollowFigures figures = new FollowFigures();
-    private final Reads reads;
+    private final Backend backend;
     private final ClientLimits limits;
     private final HttpOptions options;
     private final Clock clock;
@@ -49,8 +49,8 @@ public final class FollowRoutes {
     private int ticks;
     private boolean stopping;
 
-    public FollowRoutes(Reads reads, ClientLimits limits, HttpOptions options, Clock clock) {
-        this.reads = reads;
+    public FollowRoutes(Backend backend, ClientLimits limits, HttpOptions options, Clock clock) {
+        this.backend = backend;
         this.limits = limits;
         this.options = options;
         this.clock = clock;
@@ -143,7 +143,7 @@ public final class FollowRoutes {
             if (stopping) {
                 session.end(STOPPING);
             } else {
-                session.start(reads.subscribe(name, request, session));
+                session.start(backend.of(name, parameters).reads().subscribe(name, request, session));
             }
         } catch (RuntimeException e) {
             session.fail(e, null);

@@ -81,8 +81,17 @@ final class ForwardedRequest {
         this.followers = followers;
         response = exchange.response;
         untilNs = nodes.clock.monotonicNs() + holdMs * 1_000_000;
-        upgrades = exchange.target.isBelowStream("/subscribe") && exchange.request.canUpgradeToWebSocket();
-        follows = upgrades
+        upgrades = upgrades(exchange);
+        follows = follows(exchange);
+    }
+
+    private static boolean upgrades(Exchange exchange) {
+        return exchange.target.isBelowStream("/subscribe") && exchange.request.canUpgradeToWebSocket();
+    }
+
+    /** True if a request asks for a subscription. */
+    static boolean follows(Exchange exchange) {
+        return upgrades(exchange)
                 || (exchange.onlyReads()
                         && exchange.target.isBelowStream("/events")
                         && Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT)) == Accept.EVENT_STREAM);

@@ -4,6 +4,7 @@ import dev.tidemark.access.Right;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.MemberRoutes;
 import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -21,7 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands before the routes of a node's edge. Requests for the node's own shards pass, and all others are forwarded to their owners. The first
+ * Stands before the routes of a node's edge. Subscriptions and requests for the node's own shards pass, and all others are forwarded to their owners. The first
  * node checks {@code Host}, {@code Origin} and the login, and the owner checks everything else. A request is never forwarded in a chain: a node that
  * doesn't have the shard says so, and the first node tries again. Belongs to the edge's event loop.
  */
@@ -118,6 +119,13 @@ public final class Front {
         if (way.merged()) {
             return false;
         }
+        if (isRelayed(exchange, way.shard())) {
+            String owner = endsHere ? options.ownUrl() : shards.clientUrl(way.shard());
+            if (owner != null) {
+                exchange.response.headers().set(ForwardedHeaders.OWNER, owner);
+            }
+            return false;
+        }
         if (endsHere) {
             exchange.response.headers().set(ForwardedHeaders.OWNER, options.ownUrl());
             exchange.member = way.member();
@@ -132,6 +140,13 @@ public final class Front {
             exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, stream, body));
         }
         return true;
+    }
+
+    /** True for a subscription that this node's relay serves, wherever the shard is or goes. */
+    private boolean isRelayed(Exchange exchange, int shard) {
+        return ForwardedRequest.follows(exchange)
+                && MemberRoutes.namedIn(exchange.target.query()).isEmpty()
+                && (shards.isHere(shard) || (!options.forNodes() && shards.takesCalls(shard)));
     }
 
     /** The stream that a request is about. Any node can answer the other requests, and refuse bad ones. */

@@ -4,6 +4,7 @@ import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.Scrape;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.relay.Relays;
 import dev.tidemark.runtime.DurationHistogram;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -68,6 +69,16 @@ public final class ProcessMetrics {
         answers(out);
         followers(out);
         out.append(registry.scrape());
+    }
+
+    /** The subscribers belong to the node, and to none of its shards. */
+    public static void relays(Relays relays, Scrape out) {
+        ServerMetrics.subscribers(out, relays.subscriptions(), relays.subscriptionsBehind());
+        out.gauge(
+                "tidemark_relays",
+                "Streams that this node follows for its subscribers, once for each view",
+                relays.count());
+        out.gauge("tidemark_relay_bytes", "Bytes of events that relays keep for subscribers", relays.bytes());
     }
 
     private void answers(Scrape out) {

@@ -105,11 +105,12 @@ final class ServerMetrics {
                     place.label(),
                     () -> reads(reads.figures.events(place), reads.figures.firstEvents(place)));
         }
-        out.gauge("tidemark_subscribers", "Subscriptions under way", reads.subscriptions());
-        out.gauge(
-                "tidemark_subscribers_behind",
-                "Subscriptions that are given history, or fell behind",
-                reads.subscriptionsBehind());
+        subscribers(out, reads.subscriptions(), reads.subscriptionsBehind());
+    }
+
+    static void subscribers(Scrape out, long all, long behind) {
+        out.gauge("tidemark_subscribers", "Subscriptions under way", all);
+        out.gauge("tidemark_subscribers_behind", "Subscriptions that are given history, or fell behind", behind);
     }
 
     private void reads(long events, DurationHistogram first) {
