@@ -123,7 +123,8 @@ redis:
 memory:
   # Memory for the events that keepers hold, all streams together: a share of the JVM's greatest heap (1% to 75%), or a size
   # up to that. When it is reached, older events leave memory, folded ones first; appends are refused (503) only when nothing
-  # more can leave, and first those to the streams that hold most.
+  # more can leave, and first those to the streams that hold most. On a node of a cluster, the newest events for subscribers take
+  # up to an eighth of it.
   max: 25%
   # A stream that nobody appends to or reads for so long lets go of its memory and files once all of it is folded. The next
   # event or read brings it back. 1s to 24h.

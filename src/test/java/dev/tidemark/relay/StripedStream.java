@@ -12,16 +12,21 @@ import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.read.World;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
 /** A stream with stripes, a window, or both. It lies wholly in memory, and its frontier moves when the test says so. */
 final class StripedStream implements LiveStream {
     final List<Event> all = new ArrayList<>();
+
+    @Nullable
+    StartLoss loss;
 
     private final World world;
     private final boolean windowed;
@@ -127,6 +132,11 @@ final class StripedStream implements LiveStream {
     @Override
     public boolean liveLogReachable() {
         return true;
+    }
+
+    @Override
+    public @Nullable StartLoss lossAtStart() {
+        return loss;
     }
 
     @Override
