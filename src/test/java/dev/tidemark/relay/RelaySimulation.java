@@ -79,15 +79,18 @@ final class RelaySimulation implements Witness.Truth {
             }
         }
         heal();
-        for (int i = 0; failure == null && !running.stream().allMatch(this::isDone); i++) {
+        int idle = 0;
+        while (failure == null && !running.stream().allMatch(this::isDone)) {
             check(
-                    i < 200,
+                    idle < 50,
                     () -> "not all get everything: "
                             + running.stream()
                                     .filter(each -> !isDone(each))
                                     .map(each -> each.witness.request + " " + each.witness.said)
                                     .toList());
+            int before = given();
             steps(100);
+            idle = given() == before ? idle + 1 : 0;
         }
         witnesses.forEach(this::checkEnd);
         running.forEach(each -> each.subscription.close());
@@ -99,6 +102,10 @@ final class RelaySimulation implements Witness.Truth {
         if (failure != null) {
             throw failure;
         }
+    }
+
+    private int given() {
+        return witnesses.stream().mapToInt(witness -> witness.given.size()).sum();
     }
 
     private void steps(int count) {
