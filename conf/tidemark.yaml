@@ -52,7 +52,8 @@ adopt:
     # - { source: shop, match: "run:*:events" }
 
 # A port for Redis clients: redis-cli -p PORT XRANGE STREAM - + COUNT 10. They read archive and live log of a stream as one Redis
-# stream, and can't write. Address, certificates and tokens (AUTH TOKEN) are those of http and auth.
+# stream, and can't write. Address, certificates and tokens (AUTH TOKEN) are those of http and auth. In a cluster, each node
+# answers for all streams.
 resp:
   # none: no such port. 0 takes any free one; the log says which. (--resp-port)
   port: none

@@ -4,7 +4,7 @@
 #     packaging/build
 #     docker compose -f conf/cluster/compose.yaml up -d --wait
 #
-# Clients reach the nodes at http://127.0.0.1:8440, :8450 and :8460, and nothing else. Each needs a token:
+# Clients reach the nodes at http://127.0.0.1:8440, :8450 and :8460, and Redis clients at :8442, :8452 and :8462. Each needs a token:
 #
 #     docker compose -f conf/cluster/compose.yaml exec node-1 tidemark token create NAME --read '' --write ''
 name: tidemark-cluster
@@ -27,6 +27,7 @@ x-node: &node
   stop_grace_period: 90s
 
 x-settings: &settings
+  TIDEMARK_RESP_PORT: 8442
   TIDEMARK_CLUSTER_NAME: events
   TIDEMARK_CLUSTER_SECRET: only-for-trying-choose-your-own-secret
   TIDEMARK_REDIS_URL: redis+cluster://redis-1,redis-2,redis-3
@@ -45,15 +46,15 @@ x-redis: &redis
 services:
   node-1:
     <<: *node
-    ports: ["127.0.0.1:8440:8440"]
+    ports: ["127.0.0.1:8440:8440", "127.0.0.1:8442:8442"]
     environment: {<<: *settings, TIDEMARK_DATA: /data/node-1, TIDEMARK_CLUSTER_LISTEN: "node-1:8500"}
   node-2:
     <<: *node
-    ports: ["127.0.0.1:8450:8440"]
+    ports: ["127.0.0.1:8450:8440", "127.0.0.1:8452:8442"]
     environment: {<<: *settings, TIDEMARK_DATA: /data/node-2, TIDEMARK_CLUSTER_LISTEN: "node-2:8500"}
   node-3:
     <<: *node
-    ports: ["127.0.0.1:8460:8440"]
+    ports: ["127.0.0.1:8460:8440", "127.0.0.1:8462:8442"]
     environment: {<<: *settings, TIDEMARK_DATA: /data/node-3, TIDEMARK_CLUSTER_LISTEN: "node-3:8500"}
 
   # The servers of a Redis Cluster know each other by their addresses, so these have to stay the same.

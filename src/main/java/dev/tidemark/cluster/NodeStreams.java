@@ -23,6 +23,8 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.relay.Relays;
+import dev.tidemark.remote.RemoteReads;
+import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.FoldRequests;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -36,13 +38,15 @@ import org.jspecify.annotations.Nullable;
 public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
+    private final Reads anywhere;
     private final Relays relays;
 
     /** @param served the shards that are here at each moment */
-    public NodeStreams(Map<Integer, Backend> served, int shards, Relays relays) {
+    public NodeStreams(Map<Integer, Backend> served, Shards shards, Relays relays) {
         this.relays = relays;
         this.served = served;
-        this.shards = shards;
+        this.shards = shards.count();
+        anywhere = new RemoteReads(shards);
     }
 
     private Backend of(StreamName name) {
@@ -53,6 +57,12 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
                     Problem.Stored.NO, "shard " + shard + " has just left this node; nothing was stored");
         }
         return backend;
+    }
+
+    /** The reads of the stream's shard if that is here, and otherwise those that call its owner. */
+    private Reads reads(StreamName name) {
+        Backend backend = served.get(ShardMap.shardOf(name, shards));
+        return backend == null ? anywhere : backend.reads();
     }
 
     private <T> Future<T> call(StreamName name, Function<Backend, Future<T>> call) {
@@ -99,37 +109,38 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return call(name, shard -> shard.reads().tail(name, n, view, bytesMax));
+        return reads(name).tail(name, n, view, bytesMax);
     }
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        return call(name, shard -> shard.reads().scan(name, request));
+        return reads(name).scan(name, request);
     }
 
+    /** Goes on at the next owner also if the shard is here now. Redis clients read so, and nobody forwards their requests. */
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
-        return call(name, shard -> shard.reads().scan(name, range));
+        return anywhere.scan(name, range);
     }
 
     @Override
     public Future<Long> length(StreamName name) {
-        return call(name, shard -> shard.reads().length(name));
+        return anywhere.length(name);
     }
 
     @Override
     public Future<Event> event(StreamName name, String id) {
-        return call(name, shard -> shard.reads().event(name, id));
+        return reads(name).event(name, id);
     }
 
     @Override
     public Future<Seam> seam(StreamName name) {
-        return call(name, shard -> shard.reads().seam(name));
+        return reads(name).seam(name);
     }
 
     @Override
     public Future<StreamAudit> audit(StreamName name) {
-        return call(name, shard -> shard.reads().audit(name));
+        return reads(name).audit(name);
     }
 
     @Override

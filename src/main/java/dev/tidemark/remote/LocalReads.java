@@ -2,20 +2,27 @@ package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -116,6 +123,49 @@ public final class LocalReads implements ShardReads {
                         found.first(),
                         found.seam(),
                         found.stream().stripes()));
+    }
+
+    @Override
+    public Future<ReadPage> between(StreamId id, PositionRange range, int eventsMax, long bytesMax) {
+        return of(id, stream -> reads.scan(id.name(), range)).compose(scan -> scan.next(eventsMax, bytesMax));
+    }
+
+    @Override
+    public Future<Extent> extent(StreamName name, ReadRequest request) {
+        LiveStream stream = streams.find(name);
+        if (stream == null) {
+            return Future.failedFuture(Problem.noStream(name));
+        }
+        return whole(
+                name,
+                () -> reads.scan(name, request).map(valid -> {
+                    StreamSnapshot now = stream.snapshot();
+                    Position end = request.view() == View.LIVE ? Position.max(now.tail(), now.end()) : now.end();
+                    return new Extent(stream.id(), now.isOpen() && stream.isOurs() ? end : Position.MAX);
+                }));
+    }
+
+    @Override
+    public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
+        return whole(name, () -> reads.tail(name, n, view, bytesMax));
+    }
+
+    @Override
+    public Future<Seam> seam(StreamName name) {
+        return whole(name, () -> reads.seam(name));
+    }
+
+    @Override
+    public Future<List<String>> names(List<String> prefixes, String after, int limit) {
+        return Future.succeededFuture(streams.list(prefixes, after, limit).stream()
+                .map(stream -> stream.name().value())
+                .toList());
+    }
+
+    @Override
+    public Future<Long> count(List<String> prefixes) {
+        return Future.succeededFuture(
+                (long) streams.list(prefixes, "", Integer.MAX_VALUE).size());
     }
 
     @Override

@@ -4,16 +4,20 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
@@ -35,6 +39,24 @@ public interface ShardReads {
      */
     Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs);
 
+    /** The first page of a read between two positions. */
+    Future<ReadPage> between(StreamId stream, PositionRange range, int eventsMax, long bytesMax);
+
+    /** Checks a request as the start of a scan does, and tells how far the scan must read. */
+    Future<Extent> extent(StreamName name, ReadRequest request);
+
+    /** See {@link dev.tidemark.read.Reads#tail}. */
+    Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
+
+    /** See {@link dev.tidemark.read.Reads#seam}. */
+    Future<Seam> seam(StreamName name);
+
+    /** See {@link dev.tidemark.read.StreamNames#list}. */
+    Future<List<String>> names(List<String> prefixes, String after, int limit);
+
+    /** See {@link dev.tidemark.read.StreamNames#count}. */
+    Future<Long> count(List<String> prefixes);
+
     /** Finds where a subscription begins. */
     Future<Start> start(StreamName name, SubscribeRequest request);
 
@@ -46,6 +68,9 @@ public interface ShardReads {
 
     /** See {@link dev.tidemark.read.Reads#audit}. */
     Future<StreamAudit> audit(StreamName name);
+
+    /** @param end the stream's end in the request's view; {@link Position#MAX} if that isn't known */
+    record Extent(StreamId stream, Position end) {}
 
     /** @param before the stream's state just before the page was read */
     record Page(ReadPage page, StreamState before) {}

@@ -6,6 +6,7 @@ import dev.tidemark.edge.Connections;
 import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandPorts;
 import dev.tidemark.resp.command.Commands;
+import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.resp.command.TailWatch;
 import dev.tidemark.resp.connection.Client;
@@ -13,7 +14,6 @@ import dev.tidemark.resp.connection.RespConnection;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
-import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -52,7 +52,7 @@ public final class RespEdge extends VerticleBase {
     /** The parts of the server that all edges use. */
     public record Parts(
             Reads reads,
-            Streams streams,
+            Keyspace keyspace,
             AccessControl access,
             Connections connections,
             ClientLimits limits,
@@ -71,9 +71,10 @@ public final class RespEdge extends VerticleBase {
         EventLoop loop = parts.loops.loop();
         Commands commands = new Commands(new CommandPorts(
                 parts.reads,
+                parts.keyspace,
                 options.entriesMax(),
                 options.passesGaps(),
-                new TailWatch(loop),
+                new TailWatch(parts.keyspace, loop),
                 parts.cursors,
                 parts.blocked,
                 parts.limits,
@@ -116,7 +117,7 @@ public final class RespEdge extends VerticleBase {
         }
         SocketAddress remote = socket.remoteAddress();
         String address = remote == null ? "" : String.valueOf(remote.hostAddress());
-        Client client = new Client(NUMBERS.incrementAndGet(), address, parts.access, parts.streams);
+        Client client = new Client(NUMBERS.incrementAndGet(), address, parts.access);
         RespConnection connection = new RespConnection((NetSocketInternal) socket, client, common);
         if (stopping || !parts.connections.admits(connection.channel(), clients, parts.clock.monotonicNs())) {
             connection.refuse(ErrorReply.error("max number of clients reached"));

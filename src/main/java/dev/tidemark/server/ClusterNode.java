@@ -22,6 +22,8 @@ import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.ShardUpstream;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.LinkedShards;
+import dev.tidemark.remote.RemoteNames;
+import dev.tidemark.resp.RespOptions;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -50,6 +52,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -189,7 +192,13 @@ final class ClusterNode extends Service {
     }
 
     /** Everything behind the node's two ports. */
-    private record Ports(Edges edges, Backend backend, HttpOptions options, NodeTrust trust, LinkedShards calls) {}
+    private record Ports(
+            Edges edges,
+            Backend backend,
+            HttpOptions options,
+            @Nullable RespOptions resp,
+            NodeTrust trust,
+            LinkedShards calls) {}
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
@@ -208,7 +217,7 @@ final class ClusterNode extends Service {
         Upstream upstream = new SpreadUpstream(spreads, new ShardUpstream(calls, loops));
         Relays relays = NodeRelays.of(
                 upstream, node, shards.memory(), configuration.get(ConfigurationKey.MEMORY_MAX), loops, clock);
-        NodeStreams streams = new NodeStreams(shards.served(), node.shards(), relays);
+        NodeStreams streams = new NodeStreams(shards.served(), calls, relays);
         SpreadReads reads = new SpreadReads(spreads, streams, streams);
         Consumer<Scrape> process = new ProcessMetrics(edges.view())::measure;
         Health health = new NodeHealth(
@@ -220,10 +229,13 @@ final class ClusterNode extends Service {
                 edges::warnings,
                 clock);
 
+        EdgeSettings settings = new EdgeSettings(configuration);
+        HttpOptions http = settings.http();
         return new Ports(
                 edges,
                 new Backend(streams, reads, reads, health, new Backend.Spreading(spreads, node, shards.served())),
-                new EdgeSettings(configuration).http(),
+                http,
+                settings.resp(http),
                 trust,
                 calls);
     }
@@ -239,6 +251,7 @@ final class ClusterNode extends Service {
         return open(node, ports, ports.options.forNodes(listen.host(), listen.port(), encrypted), true)
                 .compose(open -> encrypted ? watchTrust(ports.trust) : Future.succeededFuture())
                 .compose(open -> open(node, ports, ports.options, false))
+                .compose(open -> openResp(ports))
                 .compose(open -> {
                     steps.undoBy(() -> callers.here(node.leave()));
                     node.start();
@@ -275,10 +288,24 @@ final class ClusterNode extends Service {
                 ports.calls);
         return ports.edges
                 .deploy(ports.backend, front, options)
-                .recover(failure -> Future.failedFuture(new IllegalStateException(
-                        options.host() + ":" + options.port() + " can't be listened on (" + failure.getMessage()
-                                + "); choose another port with " + (forNodes ? "cluster.listen" : "--port"),
-                        failure)));
+                .recover(failure ->
+                        taken(options.host(), options.port(), forNodes ? "cluster.listen" : "--port", failure));
+    }
+
+    private static Future<Void> openResp(Ports ports) {
+        RespOptions resp = ports.resp;
+        return resp == null
+                ? Future.succeededFuture()
+                : ports.edges
+                        .deployResp(ports.backend.reads(), new RemoteNames(ports.calls), resp)
+                        .recover(failure -> taken(resp.host(), resp.port(), "--resp-port", failure));
+    }
+
+    private static Future<Void> taken(String host, int port, String setting, Throwable failure) {
+        return Future.failedFuture(new IllegalStateException(
+                host + ":" + port + " can't be listened on (" + failure.getMessage() + "); choose another port with "
+                        + setting,
+                failure));
     }
 
     /** Checks this node's certificate again and again, because it may expire or be replaced. Gives the result of the first check. */

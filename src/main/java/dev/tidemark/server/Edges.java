@@ -12,8 +12,12 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.StreamNames;
+import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
+import dev.tidemark.resp.ServerKeyspace;
+import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
@@ -28,6 +32,7 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -56,6 +61,9 @@ final class Edges {
 
     /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
     private static final int RESP_PART = 4;
+
+    /** Bound for the first SCAN cursor of a node. Some clients keep a cursor in a double. */
+    private static final long CURSOR_BASE_MAX = 1L << 52;
 
     private final Vertx vertx;
     private final Configuration configuration;
@@ -136,14 +144,15 @@ final class Edges {
         }
 
         int connectionsMax = settings.connectionsMax();
-        int respMax = respOptions == null ? 0 : Math.max(1, connectionsMax / RESP_PART);
+        int respMax = respConnectionsMax();
 
         Connections connections = new Connections(Math.max(1, connectionsMax - respMax), waiting, events);
         List<Future<?>> deployments = new ArrayList<>();
         deployments.add(deployHttp(Runtime.getRuntime().availableProcessors(), backend, null, options, connections));
         if (respOptions != null) {
-            Connections respConnections = new Connections(respMax, waiting, events);
-            deployments.addAll(deployResp(backend.reads(), streams, respOptions, respConnections));
+
+            int count = Runtime.getRuntime().availableProcessors();
+            deployments.add(deployResp(count, backend.reads(), new ServerKeyspace(streams), 0, respOptions));
         }
         return Future.all(deployments).mapEmpty();
     }
@@ -161,8 +170,26 @@ final class Edges {
 
     /** Opens one of a node's two ports, on each of its event loops. */
     Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
-        Connections connections = new Connections(settings.connectionsMax(), waiting, events);
+        int connectionsMax = settings.connectionsMax() - (front.forNodes() ? 0 : respConnectionsMax());
+        Connections connections = new Connections(Math.max(1, connectionsMax), waiting, events);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
+    }
+
+    /** Opens a node's port for Redis clients. */
+    Future<Void> deployResp(Reads reads, StreamNames names, RespOptions options) {
+        long cursors = new SecureRandom().nextLong(CURSOR_BASE_MAX);
+        return deployResp(
+                configuration.get(ConfigurationKey.KEEPERS),
+                reads,
+                new ClusterKeyspace(reads, names),
+                cursors,
+                options);
+    }
+
+    private int respConnectionsMax() {
+        return configuration.get(ConfigurationKey.RESP_PORT).isEmpty()
+                ? 0
+                : Math.max(1, settings.connectionsMax() / RESP_PART);
     }
 
     private Future<Void> deployHttp(
@@ -178,25 +205,25 @@ final class Edges {
         return Future.all(deployments).mapEmpty();
     }
 
-    private List<Future<String>> deployResp(
-            Reads reads, Streams streams, RespOptions options, Connections connections) {
+    private Future<Void> deployResp(int count, Reads reads, Keyspace keyspace, long cursorBase, RespOptions options) {
         RespEdge.Parts shared = new RespEdge.Parts(
                 reads,
-                streams,
+                keyspace,
                 access,
-                connections,
+                new Connections(respConnectionsMax(), waiting, events),
                 limits,
-                new ScanCursors(),
+                new ScanCursors(cursorBase),
                 new AtomicInteger(),
                 new VertxLoops(vertx),
                 clock);
-        for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+        for (int i = 0; i < count; i++) {
             respEdges.add(new RespEdge(shared, options));
         }
         LOG.info("resp: Redis clients can connect to {}:{}", options.host(), options.port());
-        return respEdges.stream()
-                .map(edge -> vertx.deployVerticle(edge, new DeploymentOptions()))
-                .toList();
+        return Future.all(respEdges.stream()
+                        .map(edge -> vertx.deployVerticle(edge, new DeploymentOptions()))
+                        .toList())
+                .mapEmpty();
     }
 
     private static void checkTls(Vertx vertx, EdgeSettings settings) {

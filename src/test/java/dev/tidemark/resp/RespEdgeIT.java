@@ -92,11 +92,11 @@ class RespEdgeIT {
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         fake(Reads.class),
-                        fake(Streams.class),
+                        new ServerKeyspace(fake(Streams.class)),
                         AccessControl.open(vertx, clock),
                         new Connections(10, memory, memory),
                         new ClientLimits(10, ClientLimits.NONE, clock),
-                        new ScanCursors(),
+                        new ScanCursors(0),
                         new AtomicInteger(),
                         new VertxLoops(vertx),
                         clock),

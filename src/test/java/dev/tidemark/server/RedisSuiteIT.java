@@ -11,6 +11,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
+import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -76,11 +77,11 @@ class RedisSuiteIT {
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         view.reads(),
-                        view.streams(parts.streams()),
+                        new ServerKeyspace(view.streams(parts.streams())),
                         AccessControl.open(vertx, clock),
                         new Connections(100, memory, memory),
                         new ClientLimits(100, ClientLimits.NONE, clock),
-                        new ScanCursors(),
+                        new ScanCursors(0),
                         new AtomicInteger(),
                         new VertxLoops(vertx),
                         clock),

@@ -1,15 +1,21 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.edge.ClientLimits;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Reads;
+import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.Future;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Things that commands use.
  *
  * @param reads reads streams
+ * @param keyspace finds and follows streams
  * @param entriesMax most entries of an answer to a read without COUNT
  * @param passesGaps true to pass gaps silently, as Redis does
  * @param tails wakes reads that wait for events
@@ -21,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public record CommandPorts(
         Reads reads,
+        Keyspace keyspace,
         int entriesMax,
         boolean passesGaps,
         TailWatch tails,
@@ -29,6 +36,27 @@ public record CommandPorts(
         ClientLimits limits,
         EventLoop loop,
         Clock clock) {
+    /** True if a key names a stream that the client may read. */
+    Future<Boolean> exists(Answer answer, int word) {
+        StreamName name = answer.client.stream(answer.request.word(word));
+        return name == null ? Future.succeededFuture(false) : keyspace.names().has(name);
+    }
+
+    /** A page of the names that the client may read. */
+    Future<List<String>> names(Answer answer, String after, int limit) {
+        return keyspace.names().list(answer.client.readable(), after, limit);
+    }
+
+    /** True if a read failed because there is no such stream. For most commands, that is a stream without entries. */
+    static boolean isAbsent(Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND;
+    }
+
+    static <T> Future<T> orIfAbsent(Future<T> read, T instead) {
+        return read.recover(
+                failure -> isAbsent(failure) ? Future.succeededFuture(instead) : Future.failedFuture(failure));
+    }
+
     EntryRange.Rules rules() {
         return new EntryRange.Rules(reads, entriesMax, passesGaps);
     }

@@ -65,15 +65,15 @@ public final class Commands {
 
     private void keyCommands(KeyCommands keys) {
         String group = "generic";
-        add(Command.of("type", 2, group, "Tells the type of a key.", Keys.ONE, now(KeyCommands::type)));
-        add(Command.of("exists", -2, group, "Counts the keys that exist.", Keys.ALL, now(KeyCommands::exists)));
-        add(Command.of("ttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, now(KeyCommands::timeToLive)));
-        add(Command.of("pttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, now(KeyCommands::timeToLive)));
-        add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, now(keys::scan)));
-        add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, KeysCommand::run));
+        add(Command.of("type", 2, group, "Tells the type of a key.", Keys.ONE, keys::type));
+        add(Command.of("exists", -2, group, "Counts the keys that exist.", Keys.ALL, keys::exists));
+        add(Command.of("ttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, keys::timeToLive));
+        add(Command.of("pttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, keys::timeToLive));
+        add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, keys::scan));
+        add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, keys::keys));
         String server = "server";
-        add(Command.of("dbsize", 1, server, "Counts the streams.", Keys.NONE, now(KeyCommands::size)));
-        add(Command.of("info", -1, server, "Tells about the server.", Keys.NONE, now(keys::info)));
+        add(Command.of("dbsize", 1, server, "Counts the streams.", Keys.NONE, keys::size));
+        add(Command.of("info", -1, server, "Tells about the server.", Keys.NONE, keys::info));
         add(Command.of("memory", -2, server, "Commands about memory.", Keys.NONE, Commands::noPart)
                 .with("usage", -3, "Returns the bytes of a stream.", Keys.SECOND, keys::memoryUsage));
         add(Command.of("command", -1, server, "Describes all commands.", Keys.NONE, now(this::describeAll))
@@ -103,8 +103,8 @@ public final class Commands {
                 answer -> ReadCommand.run(answer, ports)));
         add(Command.of("xinfo", -2, group, "Commands about streams.", Keys.NONE, Commands::noPart)
                 .with("stream", -3, "Describes a stream.", Keys.SECOND, streams::info)
-                .with("groups", 3, "Returns no groups.", Keys.SECOND, now(StreamCommands::groups))
-                .with("consumers", 4, "Fails: there are no groups.", Keys.SECOND, now(StreamCommands::consumers)));
+                .with("groups", 3, "Returns no groups.", Keys.SECOND, streams::groups)
+                .with("consumers", 4, "Fails: there are no groups.", Keys.SECOND, streams::consumers));
     }
 
     private void serverCommands(CommandPorts ports) {

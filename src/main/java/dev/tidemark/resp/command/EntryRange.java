@@ -79,11 +79,14 @@ final class EntryRange {
 
     // ---- counting
 
-    /** Counts the entries. Fails with an {@link ErrorReply} if there can't be an answer that is whole. */
+    /** Counts the entries; a stream that doesn't exist has none. Fails with an {@link ErrorReply} if there can't be an answer that is whole. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
         answer.on(rules.reads.scan(name, range), counted, scan -> count(scan, counted));
-        return counted.future();
+        return counted.future()
+                .recover(failure -> isEmpty() && CommandPorts.isAbsent(failure)
+                        ? Future.succeededFuture(this)
+                        : Future.failedFuture(failure));
     }
 
     private void count(Reads.Scan scan, Promise<EntryRange> counted) {

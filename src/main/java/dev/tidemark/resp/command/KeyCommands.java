@@ -1,16 +1,17 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.resp.connection.Answer;
-import dev.tidemark.resp.connection.Client;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
-import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
-import java.util.ArrayList;
+import io.vertx.core.Promise;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The commands with which clients look around: a stream is a key of type stream that never expires. */
@@ -22,31 +23,44 @@ final class KeyCommands {
     /** Most streams that one SCAN looks at, whatever the client asks for. */
     private static final int SCAN_COUNT_MAX = 1_000;
 
+    private static final int KEYS_AT_ONCE = 64;
+
     private final CommandPorts ports;
 
     KeyCommands(CommandPorts ports) {
         this.ports = ports;
     }
 
-    private static boolean exists(Answer answer, int word) {
-        return answer.client.stream(answer.request.word(word)) != null;
+    Future<Void> type(Answer answer) {
+        return answer.with(ports.exists(answer, 1), exists -> answer.out.word(exists ? "stream" : "none"));
     }
 
-    static void type(Answer answer) {
-        answer.out.word(exists(answer, 1) ? "stream" : "none");
+    Future<Void> exists(Answer answer) {
+        Promise<Void> done = Promise.promise();
+        countExisting(answer, 1, 0, done);
+        return done.future();
     }
 
-    static void exists(Answer answer) {
-        int count = 0;
-        for (int i = 1; i < answer.request.count(); i++) {
-            count += exists(answer, i) ? 1 : 0;
-        }
-        answer.out.number(count);
+    /** Asks for some keys at a time: a client may name thousands. */
+    private void countExisting(Answer answer, int from, long before, Promise<Void> done) {
+        int to = Math.min(answer.request.count(), from + KEYS_AT_ONCE);
+        List<Future<Boolean>> asked = IntStream.range(from, to)
+                .mapToObj(word -> ports.exists(answer, word))
+                .toList();
+        answer.on(Future.all(asked), done, all -> {
+            long count = before + asked.stream().filter(Future::result).count();
+            if (to < answer.request.count()) {
+                answer.later(done, () -> countExisting(answer, to, count, done));
+            } else {
+                answer.out.number(count);
+                done.complete();
+            }
+        });
     }
 
     /** {@code TTL} and {@code PTTL}: -1 for a key that never expires, -2 for none. */
-    static void timeToLive(Answer answer) {
-        answer.out.number(exists(answer, 1) ? -1 : -2);
+    Future<Void> timeToLive(Answer answer) {
+        return answer.with(ports.exists(answer, 1), exists -> answer.out.number(exists ? -1 : -2));
     }
 
     /** {@code MEMORY USAGE key [SAMPLES n]}: bytes of live log and archive. */
@@ -55,29 +69,35 @@ final class KeyCommands {
         if (request.count() != 3 && (request.count() != 5 || !request.name(3).equals("samples"))) {
             throw ErrorReply.syntax();
         }
-        LiveStream stream = answer.client.stream(request.word(2));
-        if (stream == null) {
-            answer.out.none();
-            return Future.succeededFuture();
-        }
-        return ports.reads()
-                .seam(stream.name())
-                .onSuccess(seam -> answer.out.number(seam.liveBytes() + seam.archiveBytes()))
-                .mapEmpty();
+        StreamName name = answer.client.stream(request.word(2));
+        Future<Long> bytes = name == null
+                ? Future.succeededFuture(-1L)
+                : ports.reads().seam(name).map(seam -> seam.liveBytes() + seam.archiveBytes());
+        return answer.with(CommandPorts.orIfAbsent(bytes, -1L), known -> {
+            if (known < 0) {
+                answer.out.none();
+            } else {
+                answer.out.number(known);
+            }
+        });
     }
 
-    static void size(Answer answer) {
-        answer.out.number(size(answer.client));
+    Future<Void> size(Answer answer) {
+        return answer.with(count(answer), answer.out::number);
     }
 
-    private static int size(Client client) {
-        return client.streams("", Integer.MAX_VALUE).size();
+    private Future<Long> count(Answer answer) {
+        return ports.keyspace().names().count(answer.client.readable());
+    }
+
+    Future<Void> keys(Answer answer) {
+        return KeysCommand.run(answer, ports);
     }
 
     // ---- SCAN
 
     /** {@code SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]}. */
-    void scan(Answer answer) {
+    Future<Void> scan(Answer answer) {
         Request request = answer.request;
         long cursor = request.number(1, ErrorReply.error("invalid cursor"));
         int count = SCAN_COUNT;
@@ -94,13 +114,16 @@ final class KeyCommands {
                 default -> throw ErrorReply.syntax();
             }
         }
-        List<LiveStream> page = answer.client.streams(ports.cursors().place(cursor), count);
-        long next = page.size() < count
-                ? 0
-                : ports.cursors().after(page.get(count - 1).name().value());
-        List<String> names = streams ? names(page, match) : List.of();
-        answer.out.array(2).text(Long.toString(next)).array(names.size());
-        names.forEach(answer.out::text);
+        return scan(answer, ports.cursors().place(cursor), count, streams, match);
+    }
+
+    private Future<Void> scan(Answer answer, String after, int count, boolean streams, @Nullable Glob match) {
+        return answer.with(ports.names(answer, after, count), page -> {
+            long next = page.size() < count ? 0 : ports.cursors().after(page.get(count - 1));
+            List<String> names = streams ? matching(page, match) : List.of();
+            answer.out.array(2).text(Long.toString(next)).array(names.size());
+            names.forEach(answer.out::text);
+        });
     }
 
     private static int scanCount(long count) {
@@ -110,9 +133,8 @@ final class KeyCommands {
         return (int) Math.min(count, SCAN_COUNT_MAX);
     }
 
-    static List<String> names(List<LiveStream> streams, @Nullable Glob match) {
-        return streams.stream()
-                .map(stream -> stream.name().value())
+    static List<String> matching(List<String> names, @Nullable Glob match) {
+        return names.stream()
                 .filter(name -> match == null || match.matches(name))
                 .toList();
     }
@@ -120,7 +142,19 @@ final class KeyCommands {
     // ---- INFO
 
     /** {@code INFO [section …]}: what clients and browsers of Redis look for. */
-    void info(Answer answer) {
+    Future<Void> info(Answer answer) {
+        List<String> wanted = IntStream.range(1, answer.request.count())
+                .mapToObj(answer.request::name)
+                .toList();
+        boolean all = wanted.isEmpty() || wanted.stream().anyMatch(List.of("all", "default", "everything")::contains);
+        // Clients ask for INFO when they connect. So a shard that is away costs only the section that counts the keys.
+        Future<Long> keys =
+                all || wanted.contains("keyspace") ? count(answer).otherwise(-1L) : Future.succeededFuture(-1L);
+        return answer.with(keys, count -> info(answer, name -> all || wanted.contains(name), count));
+    }
+
+    /** @param keys negative if the number isn't known */
+    private void info(Answer answer, Predicate<String> wanted, long keys) {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put(
                 "server", "redis_version:" + REDIS_VERSION + "\r\nredis_mode:standalone\r\nserver_name:tidemark\r\n");
@@ -128,15 +162,12 @@ final class KeyCommands {
         sections.put("persistence", "loading:0\r\n");
         sections.put("replication", "role:master\r\nconnected_slaves:0\r\n");
         sections.put("cluster", "cluster_enabled:0\r\n");
-        sections.put("keyspace", "db0:keys=" + size(answer.client) + ",expires=0,avg_ttl=0\r\n");
-        List<String> wanted = new ArrayList<>();
-        for (int i = 1; i < answer.request.count(); i++) {
-            wanted.add(answer.request.name(i));
+        if (keys >= 0) {
+            sections.put("keyspace", "db0:keys=" + keys + ",expires=0,avg_ttl=0\r\n");
         }
-        boolean all = wanted.isEmpty() || wanted.stream().anyMatch(List.of("all", "default", "everything")::contains);
         StringBuilder text = new StringBuilder();
         sections.forEach((name, lines) -> {
-            if (all || wanted.contains(name)) {
+            if (wanted.test(name)) {
                 text.append(text.isEmpty() ? "# " : "\r\n# ")
                         .append(name.substring(0, 1).toUpperCase(Locale.ROOT))
                         .append(name, 1, name.length())

@@ -1,7 +1,6 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.resp.connection.Answer;
-import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -10,31 +9,41 @@ import java.util.List;
 /** {@code KEYS pattern}: the names of all streams that match and that the client may read. Takes a page in each turn of the event loop. */
 final class KeysCommand {
     private static final int STREAMS_A_TURN = 256;
-    /** Heap for a name in the list. The text itself belongs to the stream. */
+    /** Heap for a name in the list, besides its characters. */
     private static final int NAME_BYTES = 8;
 
     private final Answer answer;
+    private final CommandPorts ports;
     private final Glob pattern;
     private final List<String> names = new ArrayList<>();
     private final Promise<Void> done = Promise.promise();
 
-    private KeysCommand(Answer answer) {
+    private long bytes;
+
+    private KeysCommand(Answer answer, CommandPorts ports) {
+        this.ports = ports;
         this.answer = answer;
         pattern = new Glob(answer.request.text(1));
     }
 
-    static Future<Void> run(Answer answer) {
-        KeysCommand keys = new KeysCommand(answer);
+    static Future<Void> run(Answer answer, CommandPorts ports) {
+        KeysCommand keys = new KeysCommand(answer, ports);
         keys.collect("");
         return keys.done.future();
     }
 
     private void collect(String after) {
-        List<LiveStream> page = answer.client.streams(after, STREAMS_A_TURN);
-        names.addAll(KeyCommands.names(page, pattern));
-        answer.keeps((long) NAME_BYTES * names.size());
+        answer.on(ports.names(answer, after, STREAMS_A_TURN), done, this::take);
+    }
+
+    private void take(List<String> page) {
+        for (String name : KeyCommands.matching(page, pattern)) {
+            names.add(name);
+            bytes += NAME_BYTES + name.length();
+        }
+        answer.keeps(bytes);
         if (page.size() == STREAMS_A_TURN) {
-            answer.later(done, () -> collect(page.get(STREAMS_A_TURN - 1).name().value()));
+            answer.later(done, () -> collect(page.get(STREAMS_A_TURN - 1)));
         } else {
             answer.out.array(names.size());
             write(0);

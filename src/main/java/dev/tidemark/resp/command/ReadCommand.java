@@ -1,12 +1,12 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -24,8 +24,6 @@ final class ReadCommand {
     private static final long WAITED_ENTRIES_MAX = 1_000;
     /** Number of streams that a read takes in one turn of the event loop. */
     private static final int STREAMS_A_TURN = 16;
-    /** Interval at which a read looks for streams that don't exist yet. */
-    private static final long ABSENT_MS = 250;
     /** Longest wait. A timer can't take every number that a client may send. */
     private static final long BLOCK_MS_MAX = 365L * 24 * 3_600_000;
 
@@ -45,6 +43,9 @@ final class ReadCommand {
     /** True if there may be more than the look under way has seen. */
     private boolean isWoken;
 
+    /** The reason why the last look of a read that waits has failed; null if it hasn't. */
+    private @Nullable Throwable away;
+
     private @Nullable Runnable unsubscribe;
     private @Nullable Runnable timeout;
     private @Nullable Runnable nextLook;
@@ -55,7 +56,9 @@ final class ReadCommand {
         /** The place of the client; null for the end of the stream as it is when the read begins. */
         private @Nullable Position after;
 
-        private @Nullable LiveStream followed;
+        /** False if the stream had nothing at the last look, and hasn't advanced since. */
+        private boolean isDue = true;
+
         private @Nullable Runnable unfollow;
 
         Key(byte[] name, @Nullable Position after) {
@@ -67,12 +70,11 @@ final class ReadCommand {
             return after == null ? Position.ZERO : after;
         }
 
-        void follow(@Nullable LiveStream stream, @Nullable Runnable end) {
+        void unfollow() {
             if (unfollow != null) {
                 unfollow.run();
+                unfollow = null;
             }
-            followed = stream;
-            unfollow = end;
         }
     }
 
@@ -143,15 +145,14 @@ final class ReadCommand {
     private void begin(int from) {
         for (int i = from; i < keys.size(); i++) {
             Key key = keys.get(i);
-            LiveStream stream = key.after == null ? answer.client.stream(key.name) : null;
-            if (stream != null) {
-                StreamSnapshot snapshot = stream.snapshot();
-                if (!snapshot.isOpen()) {
-                    int again = i;
-                    answer.on(stream.open(), done, opened -> answer.later(done, () -> begin(again)));
-                    return;
-                }
-                key.after = snapshot.end();
+            StreamName name = key.after == null ? answer.client.stream(key.name) : null;
+            if (name != null) {
+                int next = i + 1;
+                answer.on(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), done, end -> {
+                    key.after = end;
+                    next(next, () -> begin(next));
+                });
+                return;
             }
         }
         look();
@@ -162,6 +163,7 @@ final class ReadCommand {
     private void look() {
         isLooking = true;
         isWoken = false;
+        away = null;
         look(0, new EntryRange.Kept(), new ArrayList<>(), new ArrayList<>());
     }
 
@@ -169,15 +171,17 @@ final class ReadCommand {
     private void look(int from, EntryRange.Kept kept, List<Key> found, List<EntryRange> entries) {
         for (int i = from; i < keys.size(); i++) {
             Key key = keys.get(i);
-            LiveStream stream = answer.client.stream(key.name);
-            if (stream != null && mayHaveMore(stream, key.after())) {
+            StreamName name = answer.client.stream(key.name);
+            boolean isDue = key.isDue;
+            key.isDue = false;
+            if (name != null && isDue && ports.keyspace().mayHaveMore(name, key.after())) {
                 int next = i + 1;
                 PositionRange range = new PositionRange(key.after(), Position.MAX, limit(), false);
-                EntryRange behind = new EntryRange(answer, ports.rules(), kept, stream.name(), range);
-                answer.on(behind.counted(), done, counted -> {
-                    if (!counted.isEmpty()) {
+                EntryRange behind = new EntryRange(answer, ports.rules(), kept, name, range);
+                answer.on(hasEntries(key, behind), done, has -> {
+                    if (has) {
                         found.add(key);
-                        entries.add(counted);
+                        entries.add(behind);
                     }
                     next(next, () -> look(next, kept, found, entries));
                 });
@@ -204,9 +208,18 @@ final class ReadCommand {
         }
     }
 
-    private static boolean mayHaveMore(LiveStream stream, Position after) {
-        StreamSnapshot snapshot = stream.snapshot();
-        return !snapshot.isOpen() || snapshot.end().isAfter(after);
+    /** A read that waits outlasts a stream that is away for a while, as during a take-over. */
+    private Future<Boolean> hasEntries(Key key, EntryRange behind) {
+        return behind.counted().map(counted -> !counted.isEmpty()).recover(failure -> {
+            if (!isWaiting
+                    || !(failure instanceof Problem problem)
+                    || !problem.kind().retryable()) {
+                return Future.failedFuture(failure);
+            }
+            key.isDue = true;
+            away = failure;
+            return Future.succeededFuture(false);
+        });
     }
 
     private long limit() {
@@ -243,7 +256,9 @@ final class ReadCommand {
     }
 
     private void timeOut() {
-        if (isWaiting) {
+        if (isWaiting && away != null) {
+            done.tryFail(away);
+        } else if (isWaiting) {
             endWithoutEntries();
         }
     }
@@ -269,19 +284,28 @@ final class ReadCommand {
             return;
         }
         isLooking = false;
-        if (keys.stream().anyMatch(key -> key.followed == null)) {
-            nextLook = ports.loop().schedule(ABSENT_MS, this::wake);
+        if (nextLook == null && (away != null || keys.stream().anyMatch(key -> key.unfollow == null))) {
+            nextLook = ports.loop().schedule(TailWatch.ABSENT_MS, () -> {
+                nextLook = null;
+                wake();
+            });
         }
     }
 
-    /** Follows the streams that are there now. True if there is one that wasn't followed before. */
+    /** Follows the streams that the client may read now. True if there is one that wasn't followed before. */
     private boolean followAll() {
         boolean isNew = false;
         for (Key key : keys) {
-            LiveStream stream = answer.client.stream(key.name);
-            if (stream != key.followed) {
-                key.follow(stream, stream == null ? null : ports.tails().follow(stream, this::wake));
-                isNew |= stream != null;
+            StreamName name = answer.client.stream(key.name);
+            if (name == null) {
+                key.unfollow();
+            } else if (key.unfollow == null) {
+                key.unfollow = ports.tails().follow(name, () -> {
+                    key.isDue = true;
+                    wake();
+                });
+                key.isDue = true;
+                isNew = true;
             }
         }
         return isNew;
@@ -302,7 +326,7 @@ final class ReadCommand {
         isWaiting = false;
         answer.isBlocked = false;
         var unused = ports.blocked().decrementAndGet();
-        keys.forEach(key -> key.follow(null, null));
+        keys.forEach(Key::unfollow);
         for (Runnable end : new Runnable[] {unsubscribe, timeout, nextLook}) {
             if (end != null) {
                 end.run();

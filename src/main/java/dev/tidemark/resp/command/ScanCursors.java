@@ -15,6 +15,11 @@ public final class ScanCursors {
     private final Map<Long, String> places = new LinkedHashMap<>();
     private long last;
 
+    /** @param base the cursors begin above this. Each node of a cluster has another, so that none mistakes the cursor of another for its own */
+    public ScanCursors(long base) {
+        last = base;
+    }
+
     /** A cursor for going on after a name. */
     synchronized long after(String name) {
         last++;

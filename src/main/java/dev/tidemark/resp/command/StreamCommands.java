@@ -7,9 +7,10 @@ import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
-import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.Locale;
+import java.util.function.Function;
 
 /** The commands that read one stream and never wait. */
 final class StreamCommands {
@@ -25,12 +26,10 @@ final class StreamCommands {
 
     /** {@code XLEN key}. */
     Future<Void> length(Answer answer) {
-        LiveStream stream = answer.client.stream(answer.request.word(1));
-        if (stream == null) {
-            answer.out.number(0);
-            return Future.succeededFuture();
-        }
-        return ports.reads().length(stream.name()).onSuccess(answer.out::number).mapEmpty();
+        StreamName name = answer.client.stream(answer.request.word(1));
+        Future<Long> length =
+                name == null ? Future.succeededFuture(0L) : ports.reads().length(name);
+        return answer.with(CommandPorts.orIfAbsent(length, 0L), answer.out::number);
     }
 
     /** {@code XRANGE key start end [COUNT n]}; {@code XREVRANGE} has end and start the other way round. */
@@ -45,58 +44,73 @@ final class StreamCommands {
             }
             count = Math.max(0, request.number(i + 1));
         }
-        LiveStream stream = answer.client.stream(request.word(1));
-        if (stream == null) {
+        StreamName name = answer.client.stream(request.word(1));
+        if (name == null) {
             answer.out.array(0);
             return Future.succeededFuture();
         }
         if (count == 0) {
-            answer.out.noArray();
-            return Future.succeededFuture();
+            return answer.with(ports.exists(answer, 1), exists -> {
+                if (exists) {
+                    answer.out.noArray();
+                } else {
+                    answer.out.array(0);
+                }
+            });
         }
         PositionRange range = new PositionRange(start.before(), end.position(), count, reverse);
-        return new EntryRange(answer, ports.rules(), new EntryRange.Kept(), stream.name(), range)
+        return new EntryRange(answer, ports.rules(), new EntryRange.Kept(), name, range)
                 .counted()
                 .compose(EntryRange::write);
     }
 
     // ---- XINFO
 
-    private static LiveStream existing(Answer answer) {
-        LiveStream stream = answer.client.stream(answer.request.word(2));
-        if (stream == null) {
-            throw ErrorReply.noSuchKey();
-        }
-        return stream;
+    /** Runs a part of XINFO if its key exists. */
+    private Future<Void> ofExisting(Answer answer, Function<StreamName, Future<Void>> part) {
+        Promise<Void> done = Promise.promise();
+        answer.on(ports.exists(answer, 2), done, exists -> {
+            StreamName name = answer.client.stream(answer.request.word(2));
+            if (!exists || name == null) {
+                throw ErrorReply.noSuchKey();
+            }
+            part.apply(name).onComplete(done);
+        });
+        return done.future();
     }
 
     /** {@code XINFO GROUPS key}: none, because groups need writes. */
-    static void groups(Answer answer) {
-        var unused = existing(answer);
-        answer.out.array(0);
+    Future<Void> groups(Answer answer) {
+        return ofExisting(answer, name -> {
+            answer.out.array(0);
+            return Future.succeededFuture();
+        });
     }
 
     /** {@code XINFO CONSUMERS key group}. */
-    static void consumers(Answer answer) {
-        var unused = existing(answer);
-        throw new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS);
+    Future<Void> consumers(Answer answer) {
+        return ofExisting(answer, name -> Future.failedFuture(new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS)));
     }
 
     /** {@code XINFO STREAM key [FULL [COUNT n]]}. */
     Future<Void> info(Answer answer) {
-        LiveStream stream = existing(answer);
+        return ofExisting(answer, name -> info(answer, name));
+    }
+
+    private Future<Void> info(Answer answer, StreamName name) {
         Request request = answer.request;
         boolean full = request.count() > 3;
         long count = full ? fullCount(request) : 1;
         EntryRange.Kept kept = new EntryRange.Kept();
-        EntryRange first = entries(answer, kept, stream.name(), count, false);
-        EntryRange last = entries(answer, kept, stream.name(), 1, true);
+        EntryRange first = entries(answer, kept, name, count, false);
+        EntryRange last = entries(answer, kept, name, 1, true);
         return ports.reads()
-                .length(stream.name())
+                .length(name)
                 .compose(length -> first.counted()
                         .compose(counted -> last.counted())
-                        .compose(counted -> {
-                            figures(answer.out, stream, length, first.firstId(), last.lastId(), full);
+                        .compose(counted -> ports.keyspace().added(name))
+                        .compose(added -> {
+                            figures(answer.out, added, length, first.firstId(), last.lastId(), full);
                             return full ? writeFull(answer, first) : writeShort(answer, first, last);
                         }));
     }
@@ -124,8 +138,7 @@ final class StreamCommands {
     }
 
     /** Writes the fields before the entries. Of the tree in Redis's memory, there is an estimate. */
-    private static void figures(
-            ReplyWriter out, LiveStream stream, long length, String firstId, String lastId, boolean full) {
+    private static void figures(ReplyWriter out, long added, long length, String firstId, String lastId, boolean full) {
         out.map(full ? 9 : 10);
         out.text("length").number(length);
         long nodes = 1 + length / NODE_ENTRIES;
@@ -133,7 +146,7 @@ final class StreamCommands {
         out.text("radix-tree-nodes").number(nodes + 1);
         out.text("last-generated-id").text(lastId);
         out.text("max-deleted-entry-id").text(Position.ZERO.entryId());
-        out.text("entries-added").number(Math.max(length, stream.snapshot().lastOrdinal()));
+        out.text("entries-added").number(Math.max(length, added));
         out.text("recorded-first-entry-id").text(firstId);
     }
 

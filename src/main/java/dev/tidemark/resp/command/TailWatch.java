@@ -1,20 +1,30 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.EventLoop;
-import dev.tidemark.stream.LiveStream;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /** Wakes the reads of one event loop that wait for new events. All reads that wait for one stream share one registration with it. */
 public final class TailWatch {
+    /** Interval at which a stream is looked for that doesn't exist, or can't be followed. */
+    static final long ABSENT_MS = 250;
+
+    /** Longest time for which a stream is followed without a read. Clients come back at once, and in a cluster a start costs calls. */
+    private static final long LINGER_MS = 1_000;
+
+    private final Keyspace keyspace;
     private final EventLoop loop;
-    private final IdentityHashMap<LiveStream, Watched> streams = new IdentityHashMap<>();
+    private final Map<StreamName, Watched> streams = new HashMap<>();
 
     /** @param loop the event loop that owns this */
-    public TailWatch(EventLoop loop) {
+    public TailWatch(Keyspace keyspace, EventLoop loop) {
+        this.keyspace = keyspace;
         this.loop = loop;
     }
 
@@ -29,16 +39,24 @@ public final class TailWatch {
 
     /** A stream with reads that wait. */
     private final class Watched {
-        private final LiveStream stream;
+        private final StreamName name;
         private final Set<Waiting> waiting = new LinkedHashSet<>();
+
         /** True if the reads are to be woken. Any thread. */
         private final AtomicBoolean due = new AtomicBoolean();
 
-        private final Runnable unfollow;
+        /** Null while the stream isn't followed. */
+        private @Nullable Runnable unfollow;
 
-        Watched(LiveStream stream) {
-            this.stream = stream;
-            unfollow = stream.follow(this::advanced);
+        private boolean lingers;
+
+        Watched(StreamName name) {
+            this.name = name;
+            follow();
+        }
+
+        private void follow() {
+            unfollow = keyspace.follow(name, this::advanced, () -> loop.post(this::ended));
         }
 
         private void advanced() {
@@ -50,21 +68,56 @@ public final class TailWatch {
             }
         }
 
-        private void leave(Waiting one) {
-            if (waiting.remove(one) && waiting.isEmpty()) {
-                streams.remove(stream);
+        private void ended() {
+            if (unfollow != null) {
                 unfollow.run();
+                unfollow = null;
+                loop.schedule(ABSENT_MS, this::followAgain);
+            }
+        }
+
+        private void followAgain() {
+            if (equals(streams.get(name))) {
+                follow();
+                advanced();
+            }
+        }
+
+        private void leave(Waiting one) {
+            if (!waiting.remove(one) || !waiting.isEmpty()) {
+                return;
+            }
+            if (unfollow == null) {
+                end();
+            } else if (!lingers) {
+                lingers = true;
+                loop.schedule(LINGER_MS, this::lingered);
+            }
+        }
+
+        private void lingered() {
+            lingers = false;
+            if (waiting.isEmpty()) {
+                end();
+            }
+        }
+
+        private void end() {
+            streams.remove(name, this);
+            if (unfollow != null) {
+                unfollow.run();
+                unfollow = null;
             }
         }
     }
 
     /**
-     * Calls {@code wake} whenever the stream may have more events, or is deleted.
+     * Calls {@code wake} whenever a stream of that name may have more events, also one that doesn't exist yet.
      *
      * @return ends the calls
      */
-    Runnable follow(LiveStream stream, Runnable wake) {
-        Watched watched = streams.computeIfAbsent(stream, Watched::new);
+    Runnable follow(StreamName name, Runnable wake) {
+        Watched watched = streams.computeIfAbsent(name, Watched::new);
         Waiting own = new Waiting(wake);
         watched.waiting.add(own);
         return () -> watched.leave(own);

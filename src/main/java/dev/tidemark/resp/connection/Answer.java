@@ -90,6 +90,16 @@ public final class Answer {
         }));
     }
 
+    /** Ends the answer with what {@code write} makes of a result. */
+    public <T> Future<Void> with(Future<T> future, Consumer<T> write) {
+        Promise<Void> done = Promise.promise();
+        on(future, done, result -> {
+            write.accept(result);
+            done.complete();
+        });
+        return done.future();
+    }
+
     /** Answers with an array of the answers to a transaction's requests, each sent before the next request runs. */
     public Future<Void> runAll(Transaction transaction) {
         List<Request> requests = transaction.requests();

@@ -6,8 +6,6 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.Streams;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -27,14 +25,14 @@ public final class Client {
 
     private final String address;
     private final AccessControl access;
-    private final Streams streams;
+
     private Caller caller;
 
-    public Client(long number, String address, AccessControl access, Streams streams) {
+    public Client(long number, String address, AccessControl access) {
         this.number = number;
         this.address = address;
         this.access = access;
-        this.streams = streams;
+
         caller = access.caller(null);
     }
 
@@ -84,17 +82,13 @@ public final class Client {
     }
 
     /**
-     * The stream that a key names. Null if there is none, or none that the client may read.
+     * The name of the stream that a key stands for. Null if the key is no name, or none that the client may read.
      *
      * @throws Problem {@link Problem.Kind#UNAUTHORIZED} if the token isn't valid any more
      */
-    public @Nullable LiveStream stream(byte[] key) {
+    public @Nullable StreamName stream(byte[] key) {
         StreamName name = nameOrNull(key);
-        if (name == null || !caller.mayRead(name)) {
-            return null;
-        }
-        LiveStream stream = streams.find(name);
-        return stream == null || stream.isDeleted() ? null : stream;
+        return name != null && caller.mayRead(name) ? name : null;
     }
 
     private static @Nullable StreamName nameOrNull(byte[] key) {
@@ -108,8 +102,8 @@ public final class Client {
         }
     }
 
-    /** Lists streams that the client may read, in the order of their names, after a name. */
-    public List<LiveStream> streams(String after, int limit) {
-        return streams.list(caller.readable(), after, limit);
+    /** The beginnings of the names that the client may read. */
+    public List<String> readable() {
+        return caller.readable();
     }
 }

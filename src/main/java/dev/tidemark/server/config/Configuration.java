@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,10 +91,8 @@ public record Configuration(
             throw new ConfigurationException("cluster.name: needs redis.url and tier.url, which all nodes reach");
         }
         if (!List.of().equals(values.get(ConfigurationKey.ADOPT_SOURCES))
-                || !List.of().equals(values.get(ConfigurationKey.ADOPT_RULES))
-                || !OptionalInt.empty().equals(values.get(ConfigurationKey.RESP_PORT))) {
-            throw new ConfigurationException(
-                    "cluster.name: a cluster has no adopt.sources, no adopt.rules and no resp.port");
+                || !List.of().equals(values.get(ConfigurationKey.ADOPT_RULES))) {
+            throw new ConfigurationException("cluster.name: a cluster has no adopt.sources and no adopt.rules");
         }
         if ("none".equals(values.get(ConfigurationKey.CLUSTER_SECRET))) {
             throw new ConfigurationException(

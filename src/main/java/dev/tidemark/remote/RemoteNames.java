@@ -1,0 +1,48 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.StreamNames;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** The names of the streams in all shards. Any event loop. */
+public final class RemoteNames implements StreamNames {
+    private final Shards shards;
+
+    public RemoteNames(Shards shards) {
+        this.shards = shards;
+    }
+
+    @Override
+    public Future<Boolean> has(StreamName name) {
+        // A name sorts before all others that begin with it.
+        return shards.at(Shards.home(name, shards.count()), ShardReads.class)
+                .names(List.of(name.value()), "", 1)
+                .map(first -> first.contains(name.value()));
+    }
+
+    @Override
+    public Future<List<String>> list(List<String> prefixes, String after, int limit) {
+        return fromEach(shard -> shard.names(prefixes, after, limit))
+                .map(pages -> pages.stream()
+                        .flatMap(List::stream)
+                        .sorted()
+                        .limit(limit)
+                        .toList());
+    }
+
+    @Override
+    public Future<Long> count(List<String> prefixes) {
+        return fromEach(shard -> shard.count(prefixes))
+                .map(counts -> counts.stream().mapToLong(Long::longValue).sum());
+    }
+
+    private <T> Future<List<T>> fromEach(Function<ShardReads, Future<T>> call) {
+        List<Future<T>> answers = IntStream.range(0, shards.count())
+                .mapToObj(shard -> call.apply(shards.at(shard, ShardReads.class)))
+                .toList();
+        return Future.all(answers).map(all -> all.list());
+    }
+}

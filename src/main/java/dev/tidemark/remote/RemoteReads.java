@@ -1,0 +1,93 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.StreamCopy;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Verification;
+import dev.tidemark.read.View;
+import io.vertx.core.Future;
+
+/** Reads ordinary streams wherever their shards are, also while these move. Checks, copies and subscriptions are refused. Any event loop. */
+public final class RemoteReads implements Reads {
+    /** Most bytes of JSON of a tail, so that it fits into a frame with its payloads. A longer one isn't complete. */
+    private static final long TAIL_BYTES_MAX = 64 << 20;
+
+    private final Shards shards;
+
+    public RemoteReads(Shards shards) {
+        this.shards = shards;
+    }
+
+    private ShardReads of(StreamName name) {
+        return shards.at(Shards.home(name, shards.count()), ShardReads.class);
+    }
+
+    @Override
+    public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
+        return of(name).tail(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, ReadRequest request) {
+        return of(name).extent(name, request).map(extent -> RemoteScan.of(of(name), extent, request));
+    }
+
+    @Override
+    public Future<Scan> scan(StreamName name, PositionRange range) {
+        ReadRequest whole = new ReadRequest(null, null, null, null, 0, false, View.SEALED, true);
+        return of(name).extent(name, whole).map(extent -> RemoteScan.of(of(name), extent, range));
+    }
+
+    @Override
+    public Future<Long> length(StreamName name) {
+        return of(name).length(name);
+    }
+
+    @Override
+    public Future<Event> event(StreamName name, String id) {
+        return of(name).event(name, id);
+    }
+
+    @Override
+    public Future<Seam> seam(StreamName name) {
+        return of(name).seam(name);
+    }
+
+    @Override
+    public Future<StreamAudit> audit(StreamName name) {
+        return of(name).audit(name);
+    }
+
+    @Override
+    public Future<Verification> verify(StreamName name) {
+        return Future.failedFuture(onlyAtOwner(name));
+    }
+
+    @Override
+    public Future<StreamCopy> copy(StreamName name, Position after) {
+        return Future.failedFuture(onlyAtOwner(name));
+    }
+
+    /** @throws Problem always, because other nodes follow a stream through a relay */
+    @Override
+    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
+        throw onlyAtOwner(name);
+    }
+
+    private Problem onlyAtOwner(StreamName name) {
+        return Problem.unavailable(
+                Problem.Stored.NO,
+                "shard " + Shards.home(name, shards.count()) + " has just left this node; nothing was stored");
+    }
+}

@@ -1,0 +1,94 @@
+package dev.tidemark.remote;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import io.vertx.core.Future;
+
+/** A scan of which the shard remembers nothing: each page is the first page of the rest of the range. So it goes on at the next owner. */
+final class RemoteScan implements Reads.Scan {
+    /** Most bytes of JSON that one call asks for. Small answers wait behind a large one on the same link. */
+    private static final long PAGE_BYTES_MAX = 4 << 20;
+
+    /** A rising read ends once it is here, however fast the stream grows. */
+    private final Position end;
+
+    private Rest rest;
+
+    /** The part of a range that hasn't been read. */
+    private interface Rest {
+        Future<ReadPage> first(int eventsMax, long bytesMax);
+
+        Rest behind(Cursor cursor, int given);
+    }
+
+    private RemoteScan(Rest rest, boolean descending, Position end) {
+        this.rest = rest;
+        this.end = descending ? Position.MAX : end;
+    }
+
+    static RemoteScan of(ShardReads shard, ShardReads.Extent extent, ReadRequest request) {
+        return new RemoteScan(new OfRequest(shard, extent, request), request.descending(), extent.end());
+    }
+
+    static RemoteScan of(ShardReads shard, ShardReads.Extent extent, PositionRange range) {
+        return new RemoteScan(new OfPositions(shard, extent, range), range.descending(), extent.end());
+    }
+
+    @Override
+    public Future<ReadPage> next(int eventsMax, long bytesMax) {
+        return rest.first(eventsMax, Math.min(bytesMax, PAGE_BYTES_MAX)).map(page -> {
+            rest = rest.behind(page.cursor(), Slice.count(page.events()));
+            return page.end() || page.cursor().position().isBefore(end)
+                    ? page
+                    : new ReadPage(page.events(), page.gaps(), page.cursor(), true, true, page.complete());
+        });
+    }
+
+    private static long less(long limit, int given) {
+        return limit == Long.MAX_VALUE ? limit : limit - given;
+    }
+
+    private record OfRequest(ShardReads shard, ShardReads.Extent extent, ReadRequest request) implements Rest {
+        @Override
+        public Future<ReadPage> first(int eventsMax, long bytesMax) {
+            return shard.page(extent.stream(), request, eventsMax, bytesMax, 0).map(ShardReads.Page::page);
+        }
+
+        /** Events that are removed while the read is under way are a gap, and no reason to refuse it. */
+        @Override
+        public Rest behind(Cursor cursor, int given) {
+            boolean falls = request.descending();
+            ReadRequest next = new ReadRequest(
+                    falls ? request.after() : cursor.toString(),
+                    falls ? cursor.toString() : request.before(),
+                    request.fromMs(),
+                    request.toMs(),
+                    less(request.limit(), given),
+                    falls,
+                    request.view(),
+                    true);
+            return new OfRequest(shard, extent, next);
+        }
+    }
+
+    private record OfPositions(ShardReads shard, ShardReads.Extent extent, PositionRange range) implements Rest {
+        @Override
+        public Future<ReadPage> first(int eventsMax, long bytesMax) {
+            return shard.between(extent.stream(), range, eventsMax, bytesMax);
+        }
+
+        @Override
+        public Rest behind(Cursor cursor, int given) {
+            long limit = less(range.limit(), given);
+            PositionRange next = range.descending()
+                    ? new PositionRange(range.after(), cursor.position().previous(), limit, true)
+                    : new PositionRange(cursor.position(), range.through(), limit, false);
+            return new OfPositions(shard, extent, next);
+        }
+    }
+}

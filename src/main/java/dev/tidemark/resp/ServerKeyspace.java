@@ -1,0 +1,98 @@
+package dev.tidemark.resp;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.StreamNames;
+import dev.tidemark.resp.command.Keyspace;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StreamSnapshot;
+import dev.tidemark.stream.Streams;
+import io.vertx.core.Future;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The streams of a single server. Answers from their snapshots, without a read. */
+public final class ServerKeyspace implements Keyspace, StreamNames {
+    private final Streams streams;
+
+    public ServerKeyspace(Streams streams) {
+        this.streams = streams;
+    }
+
+    private @Nullable LiveStream find(StreamName name) {
+        LiveStream stream = streams.find(name);
+        return stream == null || stream.isDeleted() ? null : stream;
+    }
+
+    @Override
+    public StreamNames names() {
+        return this;
+    }
+
+    @Override
+    public Future<Boolean> has(StreamName name) {
+        return Future.succeededFuture(find(name) != null);
+    }
+
+    @Override
+    public Future<List<String>> list(List<String> prefixes, String after, int limit) {
+        return Future.succeededFuture(streams.list(prefixes, after, limit).stream()
+                .map(stream -> stream.name().value())
+                .toList());
+    }
+
+    @Override
+    public Future<Long> count(List<String> prefixes) {
+        return Future.succeededFuture(
+                (long) streams.list(prefixes, "", Integer.MAX_VALUE).size());
+    }
+
+    @Override
+    public Future<Position> end(StreamName name) {
+        LiveStream stream = find(name);
+        if (stream == null) {
+            return Future.failedFuture(Problem.noStream(name));
+        }
+        StreamSnapshot snapshot = stream.snapshot();
+        return snapshot.isOpen()
+                ? Future.succeededFuture(snapshot.end())
+                : stream.open().compose(opened -> end(name));
+    }
+
+    @Override
+    public Future<Long> added(StreamName name) {
+        LiveStream stream = find(name);
+        return stream == null
+                ? Future.failedFuture(Problem.noStream(name))
+                : Future.succeededFuture(stream.snapshot().lastOrdinal());
+    }
+
+    @Override
+    public boolean mayHaveMore(StreamName name, Position after) {
+        LiveStream stream = find(name);
+        if (stream == null) {
+            return false;
+        }
+        StreamSnapshot snapshot = stream.snapshot();
+        return !snapshot.isOpen() || snapshot.end().isAfter(after);
+    }
+
+    @Override
+    public Runnable follow(StreamName name, Runnable advanced, Runnable ended) {
+        LiveStream stream = find(name);
+        if (stream == null) {
+            ended.run();
+            return () -> {};
+        }
+        Runnable unfollow = stream.follow(() -> (isOver(stream) ? ended : advanced).run());
+        if (isOver(stream)) {
+            ended.run();
+        }
+        return unfollow;
+    }
+
+    private static boolean isOver(LiveStream stream) {
+        return stream.isDeleted() || stream.isRenewed();
+    }
+}

@@ -1,0 +1,29 @@
+package dev.tidemark.resp.command;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.StreamNames;
+import io.vertx.core.Future;
+
+/** The things that commands know of streams besides their events. A future fails with "not found" if there is no such stream. */
+public interface Keyspace {
+    StreamNames names();
+
+    /** The position that {@code $} stands for: behind the newest event whose place is final. */
+    Future<Position> end(StreamName name);
+
+    /** Number of the events that were ever appended. */
+    Future<Long> added(StreamName name);
+
+    /** False if it is known without a read that nothing lies above a position. */
+    boolean mayHaveMore(StreamName name, Position after);
+
+    /**
+     * Follows a stream. Called on an event loop. Both callbacks may come on any thread, and within this call.
+     *
+     * @param advanced called whenever the stream may have more final events
+     * @param ended called if there is no such stream, or if it can't be followed any more
+     * @return ends the calls
+     */
+    Runnable follow(StreamName name, Runnable advanced, Runnable ended);
+}

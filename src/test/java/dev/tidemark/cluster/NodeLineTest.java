@@ -1,0 +1,31 @@
+package dev.tidemark.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class NodeLineTest {
+    private static final String FIRST_RELEASE = "12 http://a:8441 accepting 0:3 - - -";
+
+    @Test
+    void aNodeOfTheFirstReleaseTakesNoCallsAndNamesNoAddress() {
+        NodeLine line = NodeLine.of(FIRST_RELEASE);
+        assertTrue(line.serves(0, 3));
+        assertFalse(line.takesCalls());
+        assertNull(line.clientUrl());
+    }
+
+    @Test
+    void theAddressForClientsComesLastAndFurtherFieldsArePassedOver() {
+        for (String doubts : new String[] {"", " doubts=1:2"}) {
+            String text = FIRST_RELEASE + " format=2" + doubts + " clients=https://a:8440";
+            NodeLine line = NodeLine.of(text + " later=1");
+            assertTrue(line.takesCalls());
+            assertEquals("https://a:8440", line.clientUrl());
+            assertEquals(text, line.text(12));
+        }
+    }
+}
