@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +22,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberDirectory {
     private final StreamDirectory streams;
+    private final BooleanSupplier taken;
     private final Clock clock;
 
-    public MemberDirectory(StreamDirectory streams, Clock clock) {
+    /** @param taken true if the shard may have another owner by now */
+    public MemberDirectory(StreamDirectory streams, BooleanSupplier taken, Clock clock) {
+        this.taken = taken;
         this.streams = streams;
         this.clock = clock;
+    }
+
+    /** False if the records here may be outdated. */
+    public boolean isOurs() {
+        return !taken.getAsBoolean();
     }
 
     /** All streams of the shard. */
@@ -88,21 +97,30 @@ public final class MemberDirectory {
      *
      * @param index the number that a member has in this shard; above 0
      * @param ask gives the record that has the name in the head's shard now
+     * @return that record
      */
-    public Future<Void> conform(StreamName name, int index, Supplier<Future<Optional<StreamRecord>>> ask) {
+    public Future<Optional<StreamRecord>> conform(
+            StreamName name, int index, Supplier<Future<Optional<StreamRecord>>> ask) {
         return streams.changes.run(
                 name,
-                () -> ask.get().compose(found -> {
-                    StreamRecord head =
-                            found.filter(record -> wants(record, index)).orElse(null);
-                    KeeperStream there = streams.find(name);
-                    if (there != null && head != null && there.id().equals(head.id())) {
-                        return streams.update(there, difference(there.entry.record(), head), null)
-                                .mapEmpty();
-                    }
-                    Future<?> free = there == null ? Future.succeededFuture() : streams.remove(there);
-                    return head == null ? free.mapEmpty() : free.compose(removed -> create(head, index));
-                }));
+                () -> ask.get()
+                        .compose(found -> found.map(head -> conform(head, index))
+                                .orElse(Future.succeededFuture())
+                                .map(found)));
+    }
+
+    /** Only the head's deletion, or a new stream of that name, ends a member. */
+    private Future<Void> conform(StreamRecord head, int index) {
+        KeeperStream there = streams.find(head.id().name());
+        boolean same = there != null && there.id().equals(head.id());
+        if (!wants(head, index)) {
+            return there != null && same ? streams.remove(there).mapEmpty() : Future.succeededFuture();
+        }
+        if (there != null && same) {
+            return streams.update(there, difference(there.entry.record(), head), null)
+                    .mapEmpty();
+        }
+        return there == null ? create(head, index) : streams.remove(there).compose(removed -> create(head, index));
     }
 
     private static boolean wants(StreamRecord head, int index) {

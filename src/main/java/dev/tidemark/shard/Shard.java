@@ -19,6 +19,7 @@ import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
@@ -310,7 +311,13 @@ public final class Shard {
 
     /** Takes the place of {@link #backend} in a cluster. Called once. */
     public InCluster serve(int number, SpreadPorts cluster, Health health) {
-        MemberShard members = MemberShard.start(number, streams, reads, this::foldNow, cluster, steps::areStopping);
+        MemberShard members = MemberShard.start(
+                number,
+                new MemberDirectory(streams, liveLog::isTaken, clock),
+                reads,
+                this::foldNow,
+                cluster,
+                steps::areStopping);
         return new InCluster(
                 backend(health, members.streams(), members.news().around(keepers)),
                 Map.of(

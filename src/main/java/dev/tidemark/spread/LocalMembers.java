@@ -16,6 +16,7 @@ import dev.tidemark.remote.StreamWait;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -58,16 +59,25 @@ public final class LocalMembers implements MemberCalls {
     @Override
     public Future<String> describe(StreamName name) {
         StreamRecord record = directory.record(name);
-        return Future.succeededFuture(record == null ? "" : RecordText.file(record));
+        return directory.isOurs()
+                ? Future.succeededFuture(text(Optional.ofNullable(record)))
+                : Future.failedFuture(Problem.unavailable(
+                        Problem.Stored.NO, "shard " + shard + " can't reach Redis, and may have another owner"));
+    }
+
+    private static String text(Optional<StreamRecord> record) {
+        return record.map(RecordText::file).orElse("");
     }
 
     @Override
-    public Future<Void> conform(StreamName name) {
+    public Future<String> conform(StreamName name) {
         int count = ports.shards().count();
         int home = Shards.home(name, count);
         return home == shard
-                ? Future.succeededFuture()
-                : directory.conform(name, Math.floorMod(shard - home, count), () -> ports.record(home, name));
+                ? describe(name)
+                : directory
+                        .conform(name, Math.floorMod(shard - home, count), () -> ports.record(home, name))
+                        .map(LocalMembers::text);
     }
 
     @Override

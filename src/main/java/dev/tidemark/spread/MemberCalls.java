@@ -15,11 +15,14 @@ import java.util.List;
  * found" if the shard has no such member.
  */
 public interface MemberCalls {
-    /** The record of the stream that has this name in the shard, as {@link RecordText#file}; empty if there is none. */
+    /** The record of the stream that has this name in the shard, as {@link RecordText#file}; empty if there is none.
+     * Fails if the shard may have another owner by now, because members follow the answer. */
     Future<String> describe(StreamName name);
 
-    /** Creates, changes or deletes the shard's member of that name, so that it agrees with the head. */
-    Future<Void> conform(StreamName name);
+    /** Creates, changes or deletes the shard's member of that name, so that it agrees with the head.
+     *
+     * @return the head's record that the member has followed, as {@link #describe} gives it */
+    Future<String> conform(StreamName name);
 
     /**
      * Tells a member of the others, and asks where it stands.

@@ -126,13 +126,14 @@ public final class MemberNews {
         }
 
         /**
-         * No reader is beyond the lowest frontier of the others. This member starts above that, in case Redis has lost its reservation. A
+         * This member starts above the newest event, and above the lowest frontier of the others, because Redis may have lost its own. A
          * member that isn't told of ids ahead would hide its events below them, so this one waits for it, or for the clock.
          */
         private Future<Void> align(Standing standing) {
             siblings.follow(standing.caughtUpMs());
             Position lowest = standing.without(member -> member == index).lowestFrontier();
-            long firstMs = Math.max(siblings.firstIdMs(), lowest.equals(Position.MAX) ? 0 : lowest.ms() + 1);
+            Position passed = Position.max(standing.newest(), lowest.equals(Position.MAX) ? Position.ZERO : lowest);
+            long firstMs = Math.max(siblings.firstIdMs(), passed.ms() + 1);
             long wallMs = ports.clock().wallMs();
             if (firstMs <= wallMs) {
                 return Future.succeededFuture();

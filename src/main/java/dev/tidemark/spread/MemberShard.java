@@ -1,7 +1,6 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.keeper.MemberDirectory;
-import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.FoldRequests;
 import java.util.function.BooleanSupplier;
@@ -19,12 +18,11 @@ public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers c
      */
     public static MemberShard start(
             int shard,
-            StreamDirectory streams,
+            MemberDirectory directory,
             StreamReads reads,
             FoldRequests folds,
             SpreadPorts ports,
             BooleanSupplier stopping) {
-        MemberDirectory directory = new MemberDirectory(streams, ports.clock());
         MemberNews news = new MemberNews(directory, ports, stopping);
         SpreadChanges changes = new SpreadChanges(directory, ports, stopping);
         changes.resume();

@@ -1,5 +1,6 @@
 package dev.tidemark.spread;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -18,6 +19,7 @@ import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -133,14 +135,20 @@ public final class SpreadChanges implements Streams {
         };
     }
 
+    /** A member's node may still take an earlier owner for the head. So the head checks which record each member has followed. */
     private Future<Void> conform(KeeperStream head) {
         Shards shards = ports.shards();
+        String record = Optional.ofNullable(directory.record(head.name()))
+                .map(RecordText::file)
+                .orElse("");
         return Future.join(IntStream.range(1, head.settings().spread())
                         .mapToObj(member ->
                                 shards.at(Spread.shardOf(head.name(), member, shards.count()), MemberCalls.class))
                         .map(member -> member.conform(head.name()))
                         .toList())
-                .mapEmpty();
+                .compose(all -> all.list().stream().allMatch(record::equals)
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(unconfirmed(head.name())));
     }
 
     /** A member's shard may refuse a new stream, because it has too many. Then the creation is taken back. */

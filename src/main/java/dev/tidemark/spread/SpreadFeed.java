@@ -142,11 +142,18 @@ final class SpreadFeed implements Feed {
         RisingMerge.Taken taken = merged.take(now.size, view == View.LIVE ? this::isPassable : null);
         merged.lanes.forEach(lane -> reach(merged, lane));
         Cursor cursor = merged.cursor();
-        boolean bounded = merged.lanes.stream().allMatch(this::hasNoMore);
-        if (!taken.isEmpty() || !cursor.equals(told) || now.late || (bounded && (now.waitMs == 0 || !wasBounded))) {
+        boolean rests = merged.lanes.stream().allMatch(this::hasNoMore);
+        // A subscriber hasn't caught up while the events of a member are missing.
+        boolean whole = sources.stream().noneMatch(source -> source.away);
+        boolean bounded = rests && whole;
+        if (!taken.isEmpty()
+                || !cursor.equals(told)
+                || now.late
+                || (rests && now.waitMs == 0)
+                || (bounded && !wasBounded)) {
             told = cursor;
             wasBounded = bounded;
-            end(now).complete(new ReadPage(taken.events(), taken.gaps(), cursor, bounded, bounded, true));
+            end(now).complete(new ReadPage(taken.events(), taken.gaps(), cursor, false, bounded, whole));
         }
     }
 

@@ -46,25 +46,36 @@ final class SpreadRange implements Reads.Scan {
             if (!standing.missing().isEmpty()) {
                 return Future.failedFuture(stream.away(standing.missing()));
             }
-            ReadRequest.Bounds bounds = range.get();
+            ReadRequest.Bounds bounds = stream.parsed(standing, range);
             Future<Void> valid =
                     bounds.fromCursor() ? stream.checkReached(standing, bounds.after()) : Future.succeededFuture();
             Position newest = Position.max(
                     standing.newest(), bounds.fromCursor() ? bounds.after().position() : Position.ZERO);
             return valid.compose(reached -> stream.reach(standing, Position.min(newest, bounds.through()), holdMs))
-                    .map(reached -> scan(stream, request, bounds, reached, newest));
+                    .map(reached -> scan(
+                            stream,
+                            request,
+                            bounds,
+                            reached,
+                            newest,
+                            standing.unsure().isEmpty()));
         });
     }
 
+    /** @param isNewest false if a member may have had a newer event than {@code newest} */
     private static Reads.Scan scan(
-            SpreadStream stream, ReadRequest request, ReadRequest.Bounds bounds, Standing standing, Position newest) {
+            SpreadStream stream,
+            ReadRequest request,
+            ReadRequest.Bounds bounds,
+            Standing standing,
+            Position newest,
+            boolean isNewest) {
         Spread spread = stream.spread;
-        Position frontier = Position.max(standing.frontier(), Position.min(newest, standing.lowestFrontier()));
+        Position frontier = Position.min(newest, standing.lowestFrontier());
         Position wanted =
                 Position.min(bounds.through(), spread.windowed() && request.view() == View.SEALED ? frontier : newest);
         Position through = spread.windowed() ? wanted : Position.min(wanted, frontier);
-        boolean whole = through.equals(wanted)
-                && (standing.unsure().isEmpty() || !bounds.through().isAfter(frontier));
+        boolean whole = through.equals(wanted) && (isNewest || !bounds.through().isAfter(frontier));
         Cursor after = bounds.fromEarliest() ? new Cursor(spread.generation(), standing.expired()) : bounds.after();
         if (request.descending()) {
             return new FallingRange(stream, after.position(), through, frontier, request, whole);

@@ -28,10 +28,15 @@ record SpreadStart(SpreadStream stream, SubscribeRequest request) {
         if (request.tail() >= 0 || after == null || after.equals("latest")) {
             return newest(Math.max(0, request.tail()));
         }
-        return stream.standing(ASK_MS)
-                .compose(standing -> after.equals("earliest")
-                        ? Future.succeededFuture(earliest(standing, null))
-                        : atCursor(standing, after));
+        return stream.standing(ASK_MS).compose(standing -> {
+            if (standing.unsure().size() == stream.members()) {
+                // The stream may have been deleted long ago.
+                return Future.failedFuture(stream.away(standing.unsure()));
+            }
+            return after.equals("earliest")
+                    ? Future.succeededFuture(earliest(standing, null))
+                    : atCursor(standing, after);
+        });
     }
 
     private ShardReads.Start at(Cursor cursor, List<Slice> first, Seam seam) {
@@ -55,8 +60,8 @@ record SpreadStart(SpreadStream stream, SubscribeRequest request) {
     private Future<ShardReads.Start> atCursor(Standing standing, String after) {
         Cursor cursor;
         try {
-            cursor = new ReadRequest(after, null, null, null, 0, false, request.view(), true)
-                    .bounds(stream.spread.generation())
+            ReadRequest from = new ReadRequest(after, null, null, null, 0, false, request.view(), true);
+            cursor = stream.parsed(standing, () -> from.bounds(stream.spread.generation()))
                     .after();
         } catch (Problem wrong) {
             return wrong.kind() == Problem.Kind.GENERATION_CHANGED && !request.closeOnGap()

@@ -132,6 +132,18 @@ final class SpreadStream {
                 .map(before::updated);
     }
 
+    /** Parses a request. A cursor counts as one of another generation only if the head has just confirmed this one. */
+    ReadRequest.Bounds parsed(Standing standing, Supplier<ReadRequest.Bounds> bounds) {
+        try {
+            return bounds.get();
+        } catch (Problem wrong) {
+            throw wrong.kind() == Problem.Kind.GENERATION_CHANGED
+                            && standing.unsure().contains(0)
+                    ? away(List.of(0))
+                    : wrong;
+        }
+    }
+
     /** The problem of a read that needs members which don't answer. */
     Problem away(List<Integer> members) {
         return new Problem(

@@ -67,7 +67,11 @@ final class SpreadTail {
             List<Optional<MemberCalls.Keys>> answers,
             Standing standing,
             Position frontier,
-            boolean complete) {}
+            boolean complete) {
+        Choice incomplete() {
+            return new Choice(keys, answers, standing, frontier, false);
+        }
+    }
 
     Future<TailAnswer> read() {
         return choose().compose(this::fetch);
@@ -84,8 +88,14 @@ final class SpreadTail {
             return choose(Position.MAX, member -> true);
         }
         return stream.standing(timeoutMs)
-                .compose(standing -> stream.reach(standing, standing.newest(), leftMs() / 2))
-                .compose(standing -> choose(standing.frontier(), standing::has));
+                .compose(before -> stream.reach(before, before.newest(), leftMs() / 2)
+                        .compose(after -> choose(after.frontier(), after::has)
+                                // Without a window, each acknowledged event belongs into the sealed view.
+                                .map(choice -> spread.windowed()
+                                                || (before.unsure().isEmpty()
+                                                        && !after.frontier().isBefore(before.newest()))
+                                        ? choice
+                                        : choice.incomplete())));
     }
 
     private Future<Choice> choose(Position top, IntPredicate asked) {

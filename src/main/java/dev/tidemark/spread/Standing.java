@@ -94,10 +94,13 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
         return seams().stream().map(Seam::frontier).reduce(Position.MAX, Position::min);
     }
 
-    /** The position up to which order is final. A member that is missing holds it where all were last known to be. */
+    /**
+     * The position up to which order is final, and the members had all their events when they answered. A member that is missing holds it
+     * where all were last known to be.
+     */
     Position frontier() {
-        Position known = highest(MemberCalls.MemberState::sealed);
-        return missing().isEmpty() ? Position.min(newest(), Position.max(known, lowestFrontier())) : known;
+        Position others = missing().isEmpty() ? newest() : highest(MemberCalls.MemberState::sealed);
+        return Position.min(others, lowestFrontier());
     }
 
     /** The highest position that any member has pruned. The stream begins there, so that its beginning has no holes. */

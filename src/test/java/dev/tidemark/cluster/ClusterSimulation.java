@@ -11,6 +11,7 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
 
 /**
  * A cluster whose nodes are killed, paused, cut off from Redis, added and sent away, while calls are lost, and starts fail or take long. Redis
@@ -18,10 +19,9 @@ import java.util.Random;
  * that has ended, each shard is served, the spread is even, and all events reach the tier.
  *
  * <p>The nodes are real, and so are the claims, recovery and hand-over of each {@link SimulatedServer}.
- * {@link TakeOverOrdersTest} spells out some rare orders of their steps.
+ * {@link TakeOverOrdersTest} spells out some rare orders of their steps. {@link SpreadSimulation} puts spread streams on this cluster.
  */
 final class ClusterSimulation implements Simulation {
-    private static final int SHARDS = 12;
     private static final int TICK_MS = 10;
     /** Longer ticks make Redis answer later. That saves heartbeats, which take most of a run's time. */
     private static final int TICK_MS_SLOW = 50;
@@ -31,8 +31,9 @@ final class ClusterSimulation implements Simulation {
     private static final int NODES_MAX = 5;
     private static final long CALM_MS_MAX = 200_000;
 
-    private final Random random;
-    private final FakeClock clock = FakeClock.atStart();
+    private final int shards;
+    final Random random;
+    final FakeClock clock = FakeClock.atStart();
     private final long startNs = clock.monotonicNs();
     final SimulatedRedis redis;
     final SimulatedTraffic traffic;
@@ -40,9 +41,19 @@ final class ClusterSimulation implements Simulation {
     private final Map<String, String> starters = new HashMap<>();
     private final List<String> trace = new ArrayList<>();
     private int made;
-    private int tickMs = TICK_MS;
+    int tickMs = TICK_MS;
+
+    /** Hears of each new node, and of each tick. */
+    Consumer<SimulatedNode> onNode = node -> {};
+
+    Runnable onTick = () -> {};
 
     ClusterSimulation(long seed, Mutant mutant) {
+        this(seed, mutant, 12);
+    }
+
+    ClusterSimulation(long seed, Mutant mutant, int shards) {
+        this.shards = shards;
         random = new Random(seed);
         redis = new SimulatedRedis(random, clock, mutant);
         traffic = new SimulatedTraffic(random, clock, redis);
@@ -53,11 +64,11 @@ final class ClusterSimulation implements Simulation {
         return trace;
     }
 
-    private void trace(String what) {
+    void trace(String what) {
         trace.add(nowMs() + " " + what);
     }
 
-    private long nowMs() {
+    long nowMs() {
         return (clock.monotonicNs() - startNs) / 1_000_000;
     }
 
@@ -65,7 +76,8 @@ final class ClusterSimulation implements Simulation {
         made++;
         String id = "n" + made;
         trace("new node " + id);
-        nodes.add(new SimulatedNode(id, redis, random, clock, this::refuses, SHARDS, this::trace, this::started));
+        nodes.add(new SimulatedNode(id, redis, random, clock, this::refuses, shards, this::trace, this::started));
+        onNode.accept(nodes.get(nodes.size() - 1));
     }
 
     private Future<Boolean> refuses(String url) {
@@ -94,7 +106,7 @@ final class ClusterSimulation implements Simulation {
         calm();
     }
 
-    private void fault() {
+    void fault() {
         SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
         redis.lossy = random.nextInt(3) == 0 ? 5 : 0;
         switch (random.nextInt(10)) {
@@ -138,7 +150,7 @@ final class ClusterSimulation implements Simulation {
 
     private void storageFault() {
         if (random.nextInt(3) == 0) {
-            startUnheard(random.nextInt(SHARDS));
+            startUnheard(random.nextInt(shards));
             trace("Redis fails over");
             redis.failOver();
         }
@@ -166,7 +178,7 @@ final class ClusterSimulation implements Simulation {
         }
     }
 
-    private List<SimulatedNode> living() {
+    List<SimulatedNode> living() {
         return nodes.stream().filter(node -> !node.dead && !node.leaving).toList();
     }
 
@@ -177,9 +189,10 @@ final class ClusterSimulation implements Simulation {
             List.copyOf(nodes).forEach(SimulatedNode::run);
             traffic.tick(nodes);
             redis.checkConnections();
+            onTick.run();
         }
         for (SimulatedNode node : living()) {
-            int shard = random.nextInt(SHARDS);
+            int shard = random.nextInt(shards);
             String url = node.node.url(shard);
             if (url != null && refuses(url).result()) {
                 node.node.refused(url);
@@ -197,7 +210,7 @@ final class ClusterSimulation implements Simulation {
         }
     }
 
-    private void calm() {
+    void endFaults() {
         trace("calm");
         redis.away = false;
         redis.lossy = 0;
@@ -212,13 +225,17 @@ final class ClusterSimulation implements Simulation {
             node.slow = 0;
             node.diskFull = false;
         }
+    }
+
+    private void calm() {
+        endFaults();
         int before = starts();
         // A node that was silent until now may still be taken for dead, although all looks well.
         pass(3_000);
         tickMs = TICK_MS_CALM;
         settle();
         int settled = starts();
-        if (settled - before > 3 * SHARDS) {
+        if (settled - before > 3 * shards) {
             throw new AssertionError(settled - before + " starts until each shard had its place");
         }
         pass(5_000);
@@ -276,7 +293,7 @@ final class ClusterSimulation implements Simulation {
 
     /** A shard that hasn't exactly one server, or one that some node doesn't know; empty if there is none. */
     private String unserved() {
-        for (int shard = 0; shard < SHARDS; shard++) {
+        for (int shard = 0; shard < shards; shard++) {
             int wanted = shard;
             List<SimulatedNode> serving = living().stream()
                     .filter(node ->

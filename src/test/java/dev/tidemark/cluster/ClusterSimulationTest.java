@@ -18,6 +18,17 @@ class ClusterSimulationTest {
         Simulation.assertNoSeedFails(100, seed -> new ClusterSimulation(seed, Mutant.NONE));
     }
 
+    @Test
+    void spreadStreamsKeepTheirOrderAndTheirMembersThroughAllFaults() {
+        Simulation.assertNoSeedFails(100, seed -> new SpreadSimulation(seed, SpreadMutant.NONE));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void aBugInSpreadStreamsIsFound(SpreadMutant mutant) {
+        Simulation.assertFoundSoon(mutant.toString(), mutant.symptom, seed -> new SpreadSimulation(seed, mutant));
+    }
+
     /** In this seed a node reconnects late, and finds a shard with a node that it has never seen. */
     @Test
     void aNodeThatHasJustJoinedIsNotTakenForASilentOwner() {
@@ -41,6 +52,7 @@ class ClusterSimulationTest {
     @Test
     void aSeedRepeatsTheSameRun() {
         Simulation.assertRepeatable(3, seed -> new ClusterSimulation(seed, Mutant.NONE));
+        Simulation.assertRepeatable(3, seed -> new SpreadSimulation(seed, SpreadMutant.NONE));
     }
 
     @ParameterizedTest

@@ -70,6 +70,19 @@ final class SimulatedNode implements ShardHost {
 
     record Served(int shard, long epoch, boolean doubted) {}
 
+    /** More work for the servers of this node. */
+    Guests guests = new Guests() {};
+
+    /** Streams that the servers have besides their own. */
+    interface Guests {
+        default void started(int shard, SimulatedServer server) {}
+
+        /** Completes when the shard may go on with its stop. */
+        default Future<Void> leave(int shard, boolean inOrder) {
+            return Future.succeededFuture();
+        }
+    }
+
     /** Hears of each start. */
     interface Starts {
         void started(String node, int shard, long epoch);
@@ -206,6 +219,7 @@ final class SimulatedNode implements ShardHost {
                     started.fail("failed");
                 } else {
                     served.add(new Served(shard, epoch, doubted));
+                    guests.started(shard, server);
                     started.complete();
                 }
             });
@@ -229,8 +243,8 @@ final class SimulatedNode implements ShardHost {
         SimulatedServer server = servers.get(shard);
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
         HandOver handOver = SimulatedHandOver.of(server);
-        return server.machine
-                .pause(1 + random.nextInt(inOrder ? 300 : stopMs))
+        return guests.leave(shard, inOrder)
+                .compose(left -> server.machine.pause(1 + random.nextInt(inOrder ? 300 : stopMs)))
                 .compose(passed -> handOver.leave(inOrder))
                 .andThen(left -> {
                     server.close();

@@ -21,10 +21,10 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 
 /** The reads of a simulated server. Its workers and keepers answer at once. */
-final class SimulatedReads {
+public final class SimulatedReads {
     private SimulatedReads() {}
 
-    static StreamReads of(
+    public static StreamReads of(
             Function<StreamName, LiveStream> streams,
             Function<LiveStream, ArchiveReader> archives,
             LiveLogReader liveLog,

@@ -49,7 +49,7 @@ public final class FakeAcknowledged implements LastAcknowledged {
     }
 
     /** Takes what the recovery has made of the evidence. */
-    void recovered(boolean isExact) {
+    public void recovered(boolean isExact) {
         exact = isExact;
     }
 
