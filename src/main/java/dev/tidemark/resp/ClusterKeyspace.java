@@ -15,12 +15,22 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.View;
 import dev.tidemark.resp.command.Keyspace;
 import io.vertx.core.Future;
+import java.security.SecureRandom;
 import java.util.List;
 
 /** The streams of a cluster. Learns everything by reads, so a stream may be on any node, or spread over several. */
 public record ClusterKeyspace(Reads reads, StreamNames names) implements Keyspace {
     private static final SubscribeRequest FROM_NOW =
             new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
+
+    /** Some clients keep a cursor in a double. */
+    private static final long CURSOR_BASE_MAX = 1L << 52;
+
+    /** Each node has another base, so that none mistakes the cursor of another node for its own. */
+    @Override
+    public long cursorBase() {
+        return new SecureRandom().nextLong(CURSOR_BASE_MAX);
+    }
 
     @Override
     public Future<Position> end(StreamName name) {

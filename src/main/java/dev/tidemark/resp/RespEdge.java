@@ -14,9 +14,11 @@ import dev.tidemark.resp.connection.RespConnection;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
+import io.vertx.core.Vertx;
 import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
@@ -59,7 +61,28 @@ public final class RespEdge extends VerticleBase {
             ScanCursors cursors,
             AtomicInteger blocked,
             EventLoop.Current loops,
-            Clock clock) {}
+            Clock clock) {
+        public static Parts of(
+                Vertx vertx,
+                Reads reads,
+                Keyspace keyspace,
+                AccessControl access,
+                Connections connections,
+                ClientLimits limits,
+                Clock clock) {
+            ScanCursors cursors = new ScanCursors(keyspace.cursorBase());
+            return new Parts(
+                    reads,
+                    keyspace,
+                    access,
+                    connections,
+                    limits,
+                    cursors,
+                    new AtomicInteger(),
+                    new VertxLoops(vertx),
+                    clock);
+        }
+    }
 
     public RespEdge(Parts parts, RespOptions options) {
         this.parts = parts;

@@ -31,6 +31,11 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
     }
 
     @Override
+    public long cursorBase() {
+        return 0;
+    }
+
+    @Override
     public Future<Boolean> has(StreamName name) {
         return Future.succeededFuture(find(name) != null);
     }

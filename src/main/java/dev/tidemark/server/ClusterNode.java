@@ -23,7 +23,9 @@ import dev.tidemark.relay.ShardUpstream;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RemoteNames;
+import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespOptions;
+import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -292,12 +294,13 @@ final class ClusterNode extends Service {
                         taken(options.host(), options.port(), forNodes ? "cluster.listen" : "--port", failure));
     }
 
-    private static Future<Void> openResp(Ports ports) {
+    private Future<Void> openResp(Ports ports) {
+        Keyspace keyspace = new ClusterKeyspace(ports.backend.reads(), new RemoteNames(ports.calls));
         RespOptions resp = ports.resp;
         return resp == null
                 ? Future.succeededFuture()
                 : ports.edges
-                        .deployResp(ports.backend.reads(), new RemoteNames(ports.calls), resp)
+                        .deployResp(configuration.get(ConfigurationKey.KEEPERS), ports.backend.reads(), keyspace, resp)
                         .recover(failure -> taken(resp.host(), resp.port(), "--resp-port", failure));
     }
 

@@ -12,16 +12,12 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.read.Reads;
-import dev.tidemark.read.StreamNames;
-import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.Keyspace;
-import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
@@ -32,13 +28,11 @@ import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,12 +52,6 @@ final class Edges {
     private static final String OLD_CERTIFICATE = "the old certificate stays in force";
 
     private static final String LOOPBACK = "127.0.0.1";
-
-    /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
-    private static final int RESP_PART = 4;
-
-    /** Bound for the first SCAN cursor of a node. Some clients keep a cursor in a double. */
-    private static final long CURSOR_BASE_MAX = 1L << 52;
 
     private final Vertx vertx;
     private final Configuration configuration;
@@ -143,18 +131,13 @@ final class Edges {
             return Future.failedFuture(e);
         }
 
-        int connectionsMax = settings.connectionsMax();
-        int respMax = respConnectionsMax();
-
-        Connections connections = new Connections(Math.max(1, connectionsMax - respMax), waiting, events);
-        List<Future<?>> deployments = new ArrayList<>();
-        deployments.add(deployHttp(Runtime.getRuntime().availableProcessors(), backend, null, options, connections));
-        if (respOptions != null) {
-
-            int count = Runtime.getRuntime().availableProcessors();
-            deployments.add(deployResp(count, backend.reads(), new ServerKeyspace(streams), 0, respOptions));
-        }
-        return Future.all(deployments).mapEmpty();
+        int count = Runtime.getRuntime().availableProcessors();
+        Connections connections = new Connections(settings.httpConnectionsMax(), waiting, events);
+        Future<Void> http = deployHttp(count, backend, null, options, connections);
+        return respOptions == null
+                ? http
+                : Future.all(http, deployResp(count, backend.reads(), new ServerKeyspace(streams), respOptions))
+                        .mapEmpty();
     }
 
     /** Opens a free port on loopback, without TLS. */
@@ -170,26 +153,9 @@ final class Edges {
 
     /** Opens one of a node's two ports, on each of its event loops. */
     Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
-        int connectionsMax = settings.connectionsMax() - (front.forNodes() ? 0 : respConnectionsMax());
-        Connections connections = new Connections(Math.max(1, connectionsMax), waiting, events);
+        int connectionsMax = front.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
+        Connections connections = new Connections(connectionsMax, waiting, events);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
-    }
-
-    /** Opens a node's port for Redis clients. */
-    Future<Void> deployResp(Reads reads, StreamNames names, RespOptions options) {
-        long cursors = new SecureRandom().nextLong(CURSOR_BASE_MAX);
-        return deployResp(
-                configuration.get(ConfigurationKey.KEEPERS),
-                reads,
-                new ClusterKeyspace(reads, names),
-                cursors,
-                options);
-    }
-
-    private int respConnectionsMax() {
-        return configuration.get(ConfigurationKey.RESP_PORT).isEmpty()
-                ? 0
-                : Math.max(1, settings.connectionsMax() / RESP_PART);
     }
 
     private Future<Void> deployHttp(
@@ -205,17 +171,10 @@ final class Edges {
         return Future.all(deployments).mapEmpty();
     }
 
-    private Future<Void> deployResp(int count, Reads reads, Keyspace keyspace, long cursorBase, RespOptions options) {
-        RespEdge.Parts shared = new RespEdge.Parts(
-                reads,
-                keyspace,
-                access,
-                new Connections(respConnectionsMax(), waiting, events),
-                limits,
-                new ScanCursors(cursorBase),
-                new AtomicInteger(),
-                new VertxLoops(vertx),
-                clock);
+    /** Opens the port for Redis clients, on so many event loops. */
+    Future<Void> deployResp(int count, Reads reads, Keyspace keyspace, RespOptions options) {
+        Connections connections = new Connections(settings.respConnectionsMax(), waiting, events);
+        RespEdge.Parts shared = RespEdge.Parts.of(vertx, reads, keyspace, access, connections, limits, clock);
         for (int i = 0; i < count; i++) {
             respEdges.add(new RespEdge(shared, options));
         }

@@ -9,6 +9,9 @@ import io.vertx.core.Future;
 public interface Keyspace {
     StreamNames names();
 
+    /** Chooses the number above which the cursors of SCAN begin. */
+    long cursorBase();
+
     /** The position that {@code $} stands for: behind the newest event whose place is final. */
     Future<Position> end(StreamName name);
 

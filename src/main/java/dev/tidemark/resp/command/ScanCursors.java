@@ -15,7 +15,7 @@ public final class ScanCursors {
     private final Map<Long, String> places = new LinkedHashMap<>();
     private long last;
 
-    /** @param base the cursors begin above this. Each node of a cluster has another, so that none mistakes the cursor of another for its own */
+    /** @param base the cursors begin above this */
     public ScanCursors(long base) {
         last = base;
     }

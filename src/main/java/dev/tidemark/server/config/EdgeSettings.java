@@ -39,6 +39,9 @@ public final class EdgeSettings {
     /** Heap that an idle connection takes, with room for a request's head. */
     private static final int CONNECTION_HEAP_BYTES = 16 << 10;
 
+    /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
+    private static final int RESP_PART = 4;
+
     private final Configuration configuration;
 
     public EdgeSettings(Configuration configuration) {
@@ -121,6 +124,15 @@ public final class EdgeSettings {
     public int connectionsMax() {
         int configured = configuration.get(ConfigurationKey.LIMITS_CONNECTIONS);
         return configured == 0 ? connectionsAuto() / (configuration.isNode() ? NODE_PART : 1) : configured;
+    }
+
+    /** The part of {@link #connectionsMax} for Redis clients; 0 without a port for them. */
+    public int respConnectionsMax() {
+        return configuration.get(ConfigurationKey.RESP_PORT).isEmpty() ? 0 : Math.max(1, connectionsMax() / RESP_PART);
+    }
+
+    public int httpConnectionsMax() {
+        return Math.max(1, connectionsMax() - respConnectionsMax());
     }
 
     /**
