@@ -1031,6 +1031,17 @@ components:
         warning:
           description: A limit that can't be kept now, in the answer to a change of settings.
           type: string
+        members:
+          description: Only there in a spread stream. `owner` is the address of the member's node, or null while it has none.
+          type: array
+          items:
+            type: object
+            required: [member, shard, owner]
+            additionalProperties: false
+            properties:
+              member: {$ref: '#/components/schemas/Count'}
+              shard: {$ref: '#/components/schemas/Count'}
+              owner: {type: [string, 'null']}
 
     Adopted:
       description: The Redis stream that an adopted stream comes from, and how far its entries are taken in.
@@ -1103,6 +1114,7 @@ components:
         tail_capacity: {type: integer}
         stripes: {type: integer}
         roll: {type: string, enum: [daily, hourly]}
+        spread: {type: integer, description: Only there in a spread stream.}
 
     SettingChanges:
       description: Durations such as `500ms`, `1h`, `7d`; sizes such as `64KiB`, `1GiB`; `none` for no bound.
@@ -1123,6 +1135,7 @@ components:
         tail_capacity: {type: [integer, string, 'null'], description: Newest events that are held in memory., examples: [65536]}
         stripes: {type: [integer, string, 'null'], description: Number of keepers that share the writers. Only at creation., examples: [1]}
         roll: {type: [string, 'null'], description: How often a new archive file begins. Only at creation., enum: [daily, hourly, null]}
+        spread: {type: [integer, string, 'null'], description: Number of members in different shards of a cluster. Only at creation., examples: [1]}
         adopt:
           description: Takes in a Redis stream that other programs write. The source may be left out if there is only one; the key if it is the name.
           type: object
@@ -1235,6 +1248,7 @@ components:
             type: {const: finding}
             kind: {type: string}
             damage: {type: boolean}
+            member: {type: integer, description: Only there in the check of a whole spread stream.}
             file: {type: [string, 'null']}
             excerpt: {type: [integer, 'null']}
             event: {type: [string, 'null']}

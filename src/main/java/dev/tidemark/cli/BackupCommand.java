@@ -6,22 +6,25 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.Backup;
+import dev.tidemark.tier.BackupCut;
 import dev.tidemark.tier.DirectoryStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,20 +68,19 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private int run(TidemarkClient client) {
-        List<StreamId> streams = new ArrayList<>();
+        Map<StreamId, Integer> streams = new LinkedHashMap<>();
         for (JsonFields stream : StreamsCommand.all(client)) {
             Generation generation = Generation.parseOrNull(stream.text("generation", ""));
             if (generation == null) {
                 throw CommandFailure.refused("the server's answer isn't a list of streams");
             }
-            streams.add(new StreamId(new StreamName(stream.text("stream", "")), generation));
+            streams.put(new StreamId(new StreamName(stream.text("stream", "")), generation), (int)
+                    stream.number("spread", 1));
         }
         try {
             Backup backup = Backup.open(new DirectoryStore(directory));
-            backup.streams(new HashSet<>(streams));
-            for (StreamId stream : streams) {
-                backUp(stream, backup, client);
-            }
+            backup.streams(streams.keySet());
+            streams.forEach((stream, members) -> backUp(new Source(client, stream, Map.of()), members, backup));
             backup.holes().forEach(terminal::note);
             failures += backup.holes().size();
         } catch (IOException e) {
@@ -88,21 +90,15 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /** Backs up one stream. If that fails, the others still have their turn. */
-    private void backUp(StreamId stream, Backup backup, TidemarkClient client) {
-        String name = stream.name().value();
+    private void backUp(Source source, int members, Backup backup) {
+        String name = source.id.name().value();
         terminal.progress(() -> "backing up " + name + ", " + megabytes(bytesStored));
         try {
-            Position end = fold(stream, client);
-            backup.record(stream, new String(answer(client, "GET", name, "record"), StandardCharsets.UTF_8));
             long before = bytesStored;
-            long bytes = 1;
-            while (bytes > 0 && backup.through(stream).isBefore(end)) {
-                bytes = segment(stream, backup, client);
-                bytesStored += bytes;
-            }
+            Position through = members > 1 ? copyMembers(source, members, backup) : copy(source, backup);
             if (bytesStored > before) {
                 terminal.clearProgress();
-                terminal.print(name + ": up to " + stream.generation().idText(backup.through(stream)) + ", "
+                terminal.print(name + ": up to " + source.id.generation().idText(through) + ", "
                         + megabytes(bytesStored - before) + "\n");
             }
         } catch (IOException | JsonFields.Malformed | TidemarkException e) {
@@ -114,28 +110,87 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    /** Has everything archived that the server holds; returns the id of the last event. */
-    private static Position fold(StreamId stream, TidemarkClient client) throws IOException {
-        String watermark = JsonFields.of(answer(client, "POST", stream.name().value(), "fold"))
-                .text("watermark");
-        Position last = watermark == null ? null : stream.generation().idOrNull(watermark);
-        return last == null ? Position.ZERO : last;
-    }
-
-    private static long segment(StreamId stream, Backup backup, TidemarkClient client) throws IOException {
-        Position after = backup.through(stream);
-        Map<String, String> query = after.equals(Position.ZERO)
-                ? Map.of()
-                : Map.of("after", stream.generation().idText(after));
-        try (InputStream segment =
-                client.call("GET", query, "streams", stream.name().value(), "segment")) {
-            return backup.add(stream, segment);
+    /** Copies everything that is final now; returns the id of the last event. */
+    private Position copy(Source source, Backup backup) throws IOException {
+        Position end = source.fold();
+        backup.record(source.id, source.record());
+        long bytes = 1;
+        while (bytes > 0 && backup.through(source.id).isBefore(end)) {
+            try (InputStream segment = source.segment(backup.through(source.id))) {
+                bytes = backup.add(source.id, segment);
+            }
+            bytesStored += bytes;
         }
+        if (!source.query.isEmpty() && backup.through(source.id).isBefore(end)) {
+            throw new IOException("member " + source.query.get("member") + " doesn't give its newest events");
+        }
+        return backup.through(source.id);
     }
 
-    private static byte[] answer(TidemarkClient client, String method, String name, String below) throws IOException {
-        try (InputStream answer = client.call(method, Map.of(), "streams", name, below)) {
-            return answer.readAllBytes();
+    /** Copies the members of a spread stream; returns the cut. Order is final up to there before any member is copied. */
+    private Position copyMembers(Source whole, int members, Backup backup) throws IOException {
+        // A member with a loss at its end, or with events in its window, holds the watermark below the frontier.
+        Position cut = Position.max(whole.fold(), whole.position(whole.seam().text("frontier")));
+        backup.spreadRecord(whole.id, whole.member(0).record());
+        List<BackupCut.Member> copied = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            Source member = whole.member(i);
+            List<Gap> losses = member.seam().objects("losses").stream()
+                    .map(loss -> new Gap(
+                            member.position(loss.text("from")), member.position(loss.text("to")), Gap.Reason.LOST))
+                    .toList();
+            Position last = copy(member, backup.member(i));
+            copied.add(new BackupCut.Member(
+                    last,
+                    losses.stream().filter(loss -> !last.isAfter(loss.to())).toList()));
+        }
+        // Fails if the stream was made anew meanwhile.
+        backup.spreadRecord(whole.id, whole.member(0).record());
+        backup.cut(whole.id, new BackupCut(cut, copied));
+        return cut;
+    }
+
+    /**
+     * A stream on the server.
+     *
+     * @param query names a member of it, or is empty
+     */
+    private record Source(TidemarkClient client, StreamId id, Map<String, String> query) {
+        Source member(int index) {
+            return new Source(client, id, Map.of("member", Integer.toString(index)));
+        }
+
+        /** Has everything archived that the server holds; returns the watermark. */
+        Position fold() throws IOException {
+            return position(JsonFields.of(answer("POST", "fold")).text("watermark"));
+        }
+
+        JsonFields seam() throws IOException {
+            return JsonFields.of(answer("GET", "seam"));
+        }
+
+        String record() throws IOException {
+            return new String(answer("GET", "record"), StandardCharsets.UTF_8);
+        }
+
+        InputStream segment(Position after) {
+            Map<String, String> asked = new LinkedHashMap<>(query);
+            if (!after.equals(Position.ZERO)) {
+                asked.put("after", id.generation().idText(after));
+            }
+            return client.call("GET", asked, "streams", id.name().value(), "segment");
+        }
+
+        Position position(@Nullable String event) {
+            Position position = event == null ? null : id.generation().idOrNull(event);
+            return position == null ? Position.ZERO : position;
+        }
+
+        private byte[] answer(String method, String below) throws IOException {
+            try (InputStream answer =
+                    client.call(method, query, "streams", id.name().value(), below)) {
+                return answer.readAllBytes();
+            }
         }
     }
 

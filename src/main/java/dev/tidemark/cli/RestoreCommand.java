@@ -45,6 +45,9 @@ final class RestoreCommand implements Callable<Integer> {
     private int streams;
     private int damaged;
 
+    /** Members of spread streams that were left out. */
+    private int members;
+
     RestoreCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -53,7 +56,9 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() {
         try {
             ObjectStore store = StoreUrl.store(backup);
-            OfflineRestore.run(store, data, this::report, terminal::note);
+            List<String> leftOut = OfflineRestore.run(store, data, this::report, terminal::note);
+            leftOut.forEach(terminal::note);
+            members = leftOut.size();
             List<String> unrecorded = new BackupCheck(store).unrecorded();
             unrecorded.forEach(terminal::note);
             damaged += unrecorded.size();
@@ -65,9 +70,10 @@ final class RestoreCommand implements Callable<Integer> {
             throw CommandFailure.refused("the backup in " + backup + " can't be restored: " + e.getMessage());
         }
         terminal.print(streams + (streams == 1 ? " stream" : " streams") + " restored"
-                + (damaged == 0 ? "" : ", " + damaged + " with damage") + "\n");
+                + (damaged == 0 ? "" : ", " + damaged + " with damage")
+                + (members == 0 ? "" : ", " + members + " left out") + "\n");
         terminal.flush();
-        return damaged == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
+        return damaged + members == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 
     private void report(Restore.Restored stream) {

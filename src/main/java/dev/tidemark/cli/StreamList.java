@@ -30,28 +30,37 @@ final class StreamList {
     }
 
     String heading() {
-        return line("STREAM", "TOTAL", "LIVE", "ARCHIVED", "SIZE", "OLDEST", "NEWEST", "EVENTS/S");
+        return line("STREAM", "TOTAL", "LIVE", "ARCHIVED", "SIZE", "OLDEST", "NEWEST", "EVENTS/S") + "\n";
     }
 
     String line(JsonFields stream) {
         boolean known = stream.has("live_bytes");
         double bytes = stream.number("live_bytes", 0) + stream.number("archive_bytes", 0);
         return line(
-                name(stream),
-                stream.text("appended", "-"),
-                stream.text("live_events", "-"),
-                stream.text("archived_events", "-"),
-                known ? size(bytes) : "-",
-                age(stream, stream.text("earliest", "")),
-                age(stream, newest(stream)),
-                rate(stream));
+                        name(stream),
+                        stream.text("appended", "-"),
+                        stream.text("live_events", "-"),
+                        stream.text("archived_events", "-"),
+                        known ? size(bytes) : "-",
+                        age(stream, stream.text("earliest", "")),
+                        age(stream, newest(stream)),
+                        rate(stream))
+                + spread(stream) + "\n";
+    }
+
+    /** A remark behind the columns of a spread stream. */
+    private static String spread(JsonFields stream) {
+        return !stream.has("spread")
+                ? ""
+                : "  spread " + stream.number("spread", 0)
+                        + (stream.has("missing_members") ? ", some members don't answer" : "");
     }
 
     private String line(String name, String total, Object... columns) {
         return name
                 + " ".repeat(width - name.length())
                 + String.format(Locale.ROOT, "  %10s  %12s  %8s  %6s  %6s  %8s", columns)
-                + (withTotal ? String.format(Locale.ROOT, "  %12s", total) : "") + "\n";
+                + (withTotal ? String.format(Locale.ROOT, "  %12s", total) : "");
     }
 
     static String size(double bytes) {

@@ -155,7 +155,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void checked(BackupCheck.Checked backedUp) {
         Generation generation = backedUp.stream().generation();
-        begin(backedUp.stream().name().value());
+        begin(backedUp.stream().name().value() + (backedUp.member() < 0 ? "" : " (member " + backedUp.member() + ")"));
         backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
         end(
                 backedUp.segments(),
@@ -199,7 +199,8 @@ final class VerifyCommand implements Callable<Integer> {
                                 fields.text("kind", "finding"),
                                 fields.text("file"),
                                 fields.text("event"),
-                                fields.text("detail", ""));
+                                (fields.has("member") ? "member " + fields.number("member", 0) + ": " : "")
+                                        + fields.text("detail", ""));
                     case "progress" ->
                         progress(
                                 fields.number("bytes", 0), fields.number("bytes_total", 0), fields.number("events", 0));

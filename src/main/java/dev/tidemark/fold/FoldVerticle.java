@@ -279,7 +279,7 @@ final class FoldVerticle extends VerticleBase {
         try {
             if (fold.fillsArchive()) {
                 Position unused = pruneNow(
-                        fold.stream, Position.ZERO, fold.stream.settings().archiveMaxBytes());
+                        fold.stream, Position.ZERO, fold.stream.settings().ownArchiveMaxBytes());
             }
         } catch (ArchiveException e) {
             LOG.debug("{} isn't pruned now; the next look of the retention tries again", fold.stream.id(), e);

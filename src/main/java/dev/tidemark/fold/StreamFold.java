@@ -234,7 +234,7 @@ final class StreamFold {
 
     /** True if the archive has more bytes than retention allows, and a file that can go. */
     boolean fillsArchive() {
-        return archive.bytes() > Math.max(stream.settings().archiveMaxBytes(), archive.newestFileBytes());
+        return archive.bytes() > Math.max(stream.settings().ownArchiveMaxBytes(), archive.newestFileBytes());
     }
 
     /** Runs {@code next} when nothing of the stream is under way any more. */

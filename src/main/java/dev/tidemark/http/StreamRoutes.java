@@ -157,8 +157,11 @@ final class StreamRoutes {
 
     private static String tooFewBytes(StreamSettings settings, long bytes) {
         return "archive_max_bytes is " + Setting.ARCHIVE_MAX_BYTES.format(settings.archiveMaxBytes())
-                + ", but the newest file of the archive alone has " + bytes
-                + " bytes, and that file always stays";
+                + (settings.spread() > 1
+                        ? ", but the newest files of the members alone have " + bytes
+                                + " bytes, and these files always stay"
+                        : ", but the newest file of the archive alone has " + bytes
+                                + " bytes, and that file always stays");
     }
 
     void put(Exchange exchange, StreamName name) {

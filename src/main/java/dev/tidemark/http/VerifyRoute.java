@@ -63,7 +63,7 @@ final class VerifyRoute {
             JsonOut out = new JsonOut(512);
             for (Finding finding : step.findings()) {
                 damages += finding.isDamage() ? 1 : 0;
-                finding(finding, verification.generation(), out);
+                finding(finding, step.member(), verification.generation(), out);
             }
             if (step.end()) {
                 out.ascii("{\"type\":\"end\",\"good\":").bool(damages == 0);
@@ -89,9 +89,12 @@ final class VerifyRoute {
         }
     }
 
-    private static void finding(Finding finding, Generation stream, JsonOut out) {
+    private static void finding(Finding finding, int member, Generation stream, JsonOut out) {
         out.ascii("{\"type\":\"finding\",\"kind\":\"").ascii(finding.kind().text());
         out.ascii("\",\"damage\":").bool(finding.isDamage());
+        if (member >= 0) {
+            out.ascii(",\"member\":").number(member);
+        }
         out.ascii(",\"file\":").value(finding.file().isEmpty() ? null : finding.file());
         out.ascii(",\"excerpt\":").value(finding.excerpt() == Finding.NONE ? null : (Long) finding.excerpt());
         out.ascii(",\"event\":").value(finding.eventId(stream));

@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -119,6 +120,11 @@ public final class KeeperStream implements LiveStream {
     @Override
     public @Nullable Membership membership() {
         return entry.record().membership();
+    }
+
+    @Override
+    public ArchiveCut archiveCut() {
+        return siblings == null ? ArchiveCut.NONE : siblings.cutFor(settings().archiveMaxBytes());
     }
 
     @Override

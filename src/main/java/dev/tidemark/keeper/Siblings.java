@@ -1,6 +1,7 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.stream.ArchiveCut;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -21,6 +22,19 @@ public final class Siblings {
 
     /** Time of the member's first id in this process; known once the member is open. */
     private volatile long firstIdMs;
+
+    private volatile ArchiveCut cut = ArchiveCut.NONE;
+
+    /** Takes the head's word on how far to prune. */
+    public void pruneTo(ArchiveCut next) {
+        cut = next;
+    }
+
+    /** The head's last cut, unless the stream has another limit by now. */
+    ArchiveCut cutFor(long limitBytes) {
+        ArchiveCut last = cut;
+        return last.limitBytes() == limitBytes ? last : ArchiveCut.NONE;
+    }
 
     /** The newest event of the whole stream that is known here. The member's frontier goes there. */
     public Position reached() {

@@ -18,10 +18,15 @@ public interface Verification {
      * @param end true if this is the last step
      * @param archive figures of the archive's check so far; use {@code findings} instead of the findings in there
      * @param compared number of events so far that are in both live log and archive, and were compared
+     * @param member the member of a spread stream that the findings are about; -1 in the check of one archive
      */
-    record Step(List<Finding> findings, boolean end, CheckProgress archive, long compared) {
+    record Step(List<Finding> findings, boolean end, CheckProgress archive, long compared, int member) {
         public Step {
             findings = List.copyOf(findings);
+        }
+
+        public Step(List<Finding> findings, boolean end, CheckProgress archive, long compared) {
+            this(findings, end, archive, compared, -1);
         }
     }
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides which archives may hold too much, and has the fold prune them, one after the other. Files go for good when the stream's limits want
  * that. They only leave the local disk when they are old and the tier has them; readers get their events from there. An archive is looked at
- * when its stream has other settings or a new W or S, or when its oldest file has become too old. So all others cost next to nothing, however many
+ * when its stream has other settings or a new W, S or cut, or when its oldest file has become too old. So all others cost next to nothing, however many
  * there are. Streams needn't be open. One thread.
  */
 final class PruneRound {
@@ -37,7 +37,7 @@ final class PruneRound {
      *
      * @param nextMs time of the next look if nothing changes until then, Unix milliseconds
      */
-    private record Look(StreamSettings settings, Position watermark, Position prunable, long nextMs) {}
+    private record Look(StreamSettings settings, Position watermark, Position prunable, Position cut, long nextMs) {}
 
     /** @param folds completes futures on the round's own thread */
     PruneRound(Folds folds, TierRules tier, Clock clock) {
@@ -71,6 +71,7 @@ final class PruneRound {
     private boolean isDue(LiveStream stream, Look last) {
         return clock.wallMs() >= last.nextMs
                 || !last.prunable.equals(tier.prunable().of(stream.id()))
+                || !last.cut.equals(stream.archiveCut().files())
                 || !last.settings.equals(stream.settings())
                 || !last.watermark.equals(folds.status(stream).watermark());
     }
@@ -83,13 +84,15 @@ final class PruneRound {
         }
         StreamSettings settings = stream.settings();
         Position watermark = folds.status(stream).watermark();
-        Position expired = before(settings.archiveMaxAgeMs());
+        Position cut = stream.archiveCut().files();
+        Position expired =
+                Position.max(before(settings.archiveMaxAgeMs()), cut.equals(Position.ZERO) ? cut : cut.next());
         Position copied = Position.min(
                 before(tier.localMaxAgeMs(stream)),
                 tier.leavable().of(stream.id()).next());
         long ageMs = Math.min(settings.archiveMaxAgeMs(), tier.localMaxAgeMs(stream));
         Position prunable = tier.prunable().of(stream.id());
-        Future<Position> pruned = folds.prune(stream, Position.max(expired, copied), settings.archiveMaxBytes());
+        Future<Position> pruned = folds.prune(stream, Position.max(expired, copied), settings.ownArchiveMaxBytes());
         pruned.onComplete(ended -> {
             long nextMs = Long.MAX_VALUE;
             if (ended.failed()) {
@@ -102,7 +105,7 @@ final class PruneRound {
                 // A file that is old enough already waits for the tier.
                 nextMs = Math.max(ended.result().ms() + ageMs + 1, clock.wallMs() + RETRY_MS);
             }
-            looks.put(stream.id(), new Look(settings, watermark, prunable, nextMs));
+            looks.put(stream.id(), new Look(settings, watermark, prunable, cut, nextMs));
             next(due);
         });
     }

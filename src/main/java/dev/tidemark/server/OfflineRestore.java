@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
@@ -10,6 +11,7 @@ import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -29,17 +31,21 @@ public final class OfflineRestore {
      * @param directory made if it is missing
      * @param report is told of each stream once that is written
      * @param progress is told every few seconds how far the work is, in words
+     * @return the streams that were left out, in words
      * @throws ConfigurationException if the directory can't be used, or isn't empty
      * @throws IOException if the backup can't be read
      * @throws ArchiveException if the archives can't be written
      */
-    public static void run(
+    @CanIgnoreReturnValue
+    public static List<String> run(
             ObjectStore backup, Path directory, Consumer<Restore.Restored> report, Consumer<String> progress)
             throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
             data.mark(FormatMark.of(backup));
-            data.fillArchive(unfinished -> new Restore(backup, report, Clock.system(), progress).run(unfinished));
+            Restore restore = new Restore(backup, report, Clock.system(), progress);
+            data.fillArchive(restore::run);
+            return restore.leftOut();
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
         }

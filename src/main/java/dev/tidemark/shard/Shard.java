@@ -2,6 +2,7 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.event.Event;
@@ -40,9 +41,12 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.Succession;
+import dev.tidemark.spread.ArchiveCalls;
+import dev.tidemark.spread.LocalArchives;
 import dev.tidemark.spread.MemberCalls;
 import dev.tidemark.spread.MemberShard;
 import dev.tidemark.spread.SpreadPorts;
+import dev.tidemark.spread.SpreadPruning;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -71,7 +75,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Shard {
     /** The interfaces through which the nodes of a cluster call a shard; see {@link #serve}. */
-    public static final List<Class<?>> CALLS = List.of(ShardReads.class, MemberCalls.class);
+    public static final List<Class<?>> CALLS = List.of(ShardReads.class, MemberCalls.class, ArchiveCalls.class);
 
     private static final int READ_WORKERS = 8;
     /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
@@ -318,13 +322,30 @@ public final class Shard {
                 this::foldNow,
                 cluster,
                 steps::areStopping);
+        SpreadPruning pruning = new SpreadPruning(cluster);
+        vertx.setPeriodic(SpreadPruning.ROUND_MS, timer -> {
+            if (steps.areStopping()) {
+                vertx.cancelTimer(timer);
+            } else {
+                pruning.run(streams.view());
+            }
+        });
         return new InCluster(
                 backend(health, members.streams(), members.news().around(keepers)),
                 Map.of(
                         ShardReads.class,
                         new LocalReads(streams, reads, cluster.loops()),
                         MemberCalls.class,
-                        members.calls()));
+                        members.calls(),
+                        ArchiveCalls.class,
+                        new LocalArchives(streams, reads, this::sizes, cluster, steps::areStopping)));
+    }
+
+    private Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+        TierSync copy = Objects.requireNonNull(tier);
+        return vertx.executeBlocking(
+                () -> new ArchiveCalls.Sizes(Pruning.size(archive(stream), fileBytes), copy.size(stream, segmentBytes)),
+                false);
     }
 
     public Streams streams() {
@@ -418,7 +439,11 @@ public final class Shard {
         @Override
         public TierUpload.Source source(LiveStream stream) {
             return new TierUpload.Source(
-                    stream.id(), stream.settings(), () -> archive(stream.id()), store.revision(stream.id()));
+                    stream.id(),
+                    stream.settings(),
+                    () -> archive(stream.id()),
+                    store.revision(stream.id()),
+                    stream.archiveCut().segments());
         }
 
         @Override

@@ -112,11 +112,6 @@ public final class LocalMembers implements MemberCalls {
     }
 
     @Override
-    public Future<Long> length(StreamId id) {
-        return of(id, member -> reads.length(id.name()));
-    }
-
-    @Override
     public Future<StreamAudit> audit(StreamId id) {
         return of(id, member -> reads.audit(id.name()));
     }

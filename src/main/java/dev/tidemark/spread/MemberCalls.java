@@ -42,9 +42,6 @@ public interface MemberCalls {
     /** See {@link Reads#event}. */
     Future<Event> event(StreamId stream, String id);
 
-    /** See {@link Reads#length}. */
-    Future<Long> length(StreamId stream);
-
     /** See {@link Reads#audit}. */
     Future<StreamAudit> audit(StreamId stream);
 

@@ -58,7 +58,11 @@ final class SpreadRange implements Reads.Scan {
                             bounds,
                             reached,
                             newest,
-                            standing.unsure().isEmpty()));
+                            standing.unsure().isEmpty()))
+                    .recover(failure -> SpreadPorts.is(Problem.Kind.EXPIRED, failure)
+                            ? stream.earliest(standing, holdMs)
+                                    .compose(earliest -> Future.failedFuture(expired(stream.spread, earliest)))
+                            : Future.failedFuture(failure));
         });
     }
 
@@ -98,13 +102,17 @@ final class SpreadRange implements Reads.Scan {
         for (int member = 0; member < standing.spread().members(); member++) {
             if (Position.min(through, standing.expired(member))
                     .isAfter(place.in(member).position())) {
-                String id = after.generation().idText(standing.seam().earliest());
-                throw new Problem(
-                                Problem.Kind.EXPIRED,
-                                "events behind the position were removed by retention; the earliest is " + id)
-                        .with("earliest", id);
+                throw expired(standing.spread(), standing.earliest());
             }
         }
+    }
+
+    private static Problem expired(Spread spread, Position earliest) {
+        String id = spread.generation().idText(earliest);
+        return new Problem(
+                        Problem.Kind.EXPIRED,
+                        "events behind the position were removed by retention; the earliest is " + id)
+                .with("earliest", id);
     }
 
     private void endIfThrough(Lane lane) {

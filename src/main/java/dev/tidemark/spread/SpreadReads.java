@@ -73,12 +73,15 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public Future<Long> length(StreamName name) {
-        return map.either(
-                name,
-                () -> whole.length(name),
-                stream -> stream.fromEach(MemberCalls::length)
-                        .map(lengths ->
-                                lengths.stream().mapToLong(Long::longValue).sum()));
+        return map.either(name, () -> whole.length(name), SpreadReads::length);
+    }
+
+    private static Future<Long> length(SpreadStream stream) {
+        return stream.standing(stream.ports.holdMs())
+                .compose(standing -> standing.missing().isEmpty()
+                        ? stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.lengthAbove(id, standing.expired()))
+                        : Future.failedFuture(stream.away(standing.missing())))
+                .map(lengths -> lengths.stream().mapToLong(Long::longValue).sum());
     }
 
     @Override
@@ -96,7 +99,10 @@ public final class SpreadReads implements Reads, FoldRequests {
     @Override
     public Future<Seam> seam(StreamName name) {
         return map.either(
-                name, () -> whole.seam(name), stream -> stream.standing(SEAM_MS).map(Standing::seam));
+                name,
+                () -> whole.seam(name),
+                stream -> stream.standing(SEAM_MS)
+                        .compose(standing -> stream.earliest(standing, SEAM_MS).map(standing::seam)));
     }
 
     @Override
@@ -120,7 +126,8 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public Future<Verification> verify(StreamName name) {
-        return map.either(name, () -> whole.verify(name), SpreadReads::oneMemberAtATime);
+        return map.either(
+                name, () -> whole.verify(name), stream -> Future.succeededFuture(new SpreadVerification(stream)));
     }
 
     @Override

@@ -40,7 +40,11 @@ final class SpreadStream {
     }
 
     <T> Future<T> call(int member, BiFunction<MemberCalls, StreamId, Future<T>> call) {
-        return checked(member, () -> call.apply(ports.shards().at(shard(member), MemberCalls.class), spread.id()));
+        return call(member, MemberCalls.class, call);
+    }
+
+    <C, T> Future<T> call(int member, Class<C> calls, BiFunction<C, StreamId, Future<T>> call) {
+        return checked(member, () -> call.apply(ports.shards().at(shard(member), calls), spread.id()));
     }
 
     /**
@@ -101,8 +105,12 @@ final class SpreadStream {
 
     /** Asks all members, and fails unless all answer. */
     <T> Future<List<T>> fromEach(BiFunction<MemberCalls, StreamId, Future<T>> call) {
+        return fromEach(MemberCalls.class, call);
+    }
+
+    <C, T> Future<List<T>> fromEach(Class<C> calls, BiFunction<C, StreamId, Future<T>> call) {
         List<Future<T>> asked = IntStream.range(0, members())
-                .mapToObj(member -> call(member, call))
+                .mapToObj(member -> call(member, calls, call))
                 .toList();
         return Future.all(asked).map(all -> all.list());
     }
@@ -142,6 +150,24 @@ final class SpreadStream {
                     ? away(List.of(0))
                     : wrong;
         }
+    }
+
+    /** The first event above the highest position that a member has pruned; a position below it if a member doesn't tell in time. */
+    Future<Position> earliest(Standing standing, long timeoutMs) {
+        if (IntStream.range(0, members()).noneMatch(standing::hasExpired)) {
+            return Future.succeededFuture(standing.earliest());
+        }
+        Cursor begin = new Cursor(spread.generation(), standing.expired());
+        return askAll(
+                        timeoutMs,
+                        member -> standing.hasExpired(member)
+                                ? page(member, begin, Position.MAX, new PageSize(1, 1), false, View.SEALED, 0)
+                                : null)
+                .map(pages -> standing.earliest(member -> pages.get(member)
+                        .map(found -> found.page().events().isEmpty()
+                                ? Position.ZERO
+                                : found.page().events().get(0).first())
+                        .orElse(begin.position().next())));
     }
 
     /** The problem of a read that needs members which don't answer. */

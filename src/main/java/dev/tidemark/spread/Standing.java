@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -115,17 +116,44 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
                 .reduce(0, Math::max);
     }
 
+    private Position ownEarliest(int member) {
+        return states.get(member).map(state -> state.own().seam().earliest()).orElse(Position.ZERO);
+    }
+
+    /** True if a member still has events at or below {@link #expired}. */
+    boolean hasExpired(int member) {
+        return ownEarliest(member).isAfter(Position.ZERO)
+                && !ownEarliest(member).isAfter(expired());
+    }
+
+    /** The earliest event, or a position below it while a member {@link #hasExpired}. */
+    Position earliest() {
+        return earliest(member -> expired().next());
+    }
+
+    /** @param firstKept gives the first event above {@link #expired} of a member that {@link #hasExpired} */
+    Position earliest(IntFunction<Position> firstKept) {
+        return members()
+                .mapToObj(member -> hasExpired(member) ? firstKept.apply(member) : ownEarliest(member))
+                .filter(Position.ZERO::isBefore)
+                .reduce(Position::min)
+                .orElse(Position.ZERO);
+    }
+
     /** The seam of the whole stream. */
     Seam seam() {
+        return seam(earliest());
+    }
+
+    Seam seam(Position earliest) {
         List<Seam> seams = seams();
-        Position earliest = first(seams, Seam::earliest);
         List<Gap> losses = new ArrayList<>();
         members()
                 .forEach(member -> states.get(member)
                         .ifPresent(state -> state.own().seam().losses().forEach(loss -> losses.add(loss.of(member)))));
         losses.sort(Comparator.comparing(Gap::from));
         return new Seam(
-                earliest.equals(Position.ZERO) || earliest.isAfter(expired()) ? earliest : firstKept(seams),
+                earliest,
                 watermark(seams),
                 first(seams, Seam::firstLive),
                 frontier(),
@@ -142,11 +170,6 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
                 losses,
                 spread.generation(),
                 missing());
-    }
-
-    /** The earliest event, while some members still have events that others have pruned beyond. */
-    private Position firstKept(List<Seam> seams) {
-        return first(seams, seam -> seam.earliest().isAfter(expired()) ? seam.earliest() : Position.ZERO);
     }
 
     /** Every event up to here is archived. A member that has archived all its events holds nothing back below its frontier. */

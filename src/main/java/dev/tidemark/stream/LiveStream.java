@@ -106,6 +106,11 @@ public interface LiveStream {
         return Position.ZERO;
     }
 
+    /** The positions up to which this member prunes for {@code archive_max_bytes}. A member never applies that limit itself. */
+    default ArchiveCut archiveCut() {
+        return ArchiveCut.NONE;
+    }
+
     /** The answer to an append to an adopted stream. */
     default Problem readOnly() {
         Adoption from = adoption();

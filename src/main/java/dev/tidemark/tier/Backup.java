@@ -29,6 +29,9 @@ public final class Backup {
 
     private final List<String> holes = new ArrayList<>();
 
+    /** The folders of members that were opened, by their numbers. */
+    private final Map<Integer, Backup> members = new TreeMap<>();
+
     /** Newest objects of a stream. */
     private static final class Known {
         /** The newest record; null if there is none. */
@@ -96,6 +99,33 @@ public final class Backup {
         Known known = known(StreamObjects.of(stream));
         if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
             add(known, StreamObjects.of(stream), record);
+        }
+    }
+
+    /** The part of this backup that takes the members of spread streams with that number, each as if it were a stream. */
+    public Backup member(int index) throws IOException {
+        Backup member = members.get(index);
+        if (member == null) {
+            member = open(new MemberStore(store, index));
+            members.put(index, member);
+        }
+        return member;
+    }
+
+    /** Stores the record of a spread stream as a whole. Call this before its members get anything. */
+    public void spreadRecord(StreamId stream, String ofHead) throws IOException {
+        StreamRecord head = RecordText.parse(ofHead);
+        record(
+                stream,
+                RecordText.file(new StreamRecord(
+                        head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
+    }
+
+    /** Notes that every member of a spread stream is there up to a cut. A cut never goes back. */
+    public void cut(StreamId stream, BackupCut cut) throws IOException {
+        BackupCut before = BackupCut.newest(store, stream);
+        if (before == null || !before.through().isAfter(cut.through())) {
+            cut.store(store, stream);
         }
     }
 
@@ -167,6 +197,8 @@ public final class Backup {
 
     /** The places where an added segment doesn't continue the one before, in words. */
     public List<String> holes() {
-        return List.copyOf(holes);
+        List<String> all = new ArrayList<>(holes);
+        members.forEach((index, member) -> member.holes.forEach(hole -> all.add("member " + index + " of " + hole)));
+        return all;
     }
 }

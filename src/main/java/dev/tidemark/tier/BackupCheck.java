@@ -4,9 +4,12 @@ import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.tier.Restore.Backed;
 import dev.tidemark.tier.SegmentChain.Part;
 import java.io.IOException;
@@ -30,12 +33,14 @@ public final class BackupCheck {
     /**
      * A stream that was checked.
      *
+     * @param member its number if this is only one member of a spread stream, as in the folder of a shard; else -1
      * @param first id of the first event; {@link Position#ZERO} if there is none
      * @param last id of the last event
      * @param damage findings, in words
      */
     public record Checked(
             StreamId stream,
+            int member,
             int segments,
             long bytes,
             long events,
@@ -64,7 +69,10 @@ public final class BackupCheck {
         streams.removeIf(
                 stream -> only != null && !stream.record().id().name().value().equals(only));
         for (Backed stream : streams) {
-            report.accept(check(stream));
+            report.accept(
+                    BackedMembers.isWhole(stream.record())
+                            ? checkMembers(stream.record())
+                            : check(stream, Position.MAX));
         }
         return streams.size();
     }
@@ -90,29 +98,65 @@ public final class BackupCheck {
         return TierOwner.wasAppointed(store);
     }
 
-    private Checked check(Backed stream) throws IOException {
+    private Checked checkMembers(StreamRecord whole) throws IOException {
+        BackedMembers backed = BackedMembers.of(store, whole);
+        List<String> damage = new ArrayList<>(backed.damage());
+        List<Checked> all = new ArrayList<>();
+        for (BackedMembers.Member member : backed.members()) {
+            Backed stream = member.backed();
+            if (stream != null) {
+                Checked checked = new BackupCheck(member.store())
+                        .check(stream, backed.cut().through());
+                checked.damage()
+                        .forEach(what -> damage.add("member " + member.store().member() + ": " + what));
+                all.add(checked);
+            }
+        }
+        return new Checked(
+                whole.id(),
+                -1,
+                all.stream().mapToInt(Checked::segments).sum(),
+                all.stream().mapToLong(Checked::bytes).sum(),
+                all.stream().mapToLong(Checked::events).sum(),
+                all.stream()
+                        .map(Checked::first)
+                        .filter(Position.ZERO::isBefore)
+                        .reduce(Position::min)
+                        .orElse(Position.ZERO),
+                all.stream().map(Checked::last).reduce(Position.ZERO, Position::max),
+                damage);
+    }
+
+    /** @param cut later events are checked, but not counted in the result */
+    private Checked check(Backed stream, Position cut) throws IOException {
+        Membership membership = stream.record().membership();
+        int member = membership == null ? -1 : membership.index();
         StreamId id = stream.record().id();
         SegmentChain segments = stream.segments();
         if (segments.isEmpty()) {
-            return new Checked(id, 0, 0, 0, Position.ZERO, Position.ZERO, List.of());
+            return new Checked(id, member, 0, 0, 0, Position.ZERO, Position.ZERO, List.of());
         }
         List<String> damage = new ArrayList<>(holes(stream));
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         CopiedPages pages = new CopiedPages(blocks, id.generation(), -1, segments.through());
         CopiedPages.Start start = start(segments);
         long events = 0;
+        long counted = 0;
         Position first = Position.ZERO;
         // Everything before the copy was pruned.
         Position at = start == null ? Position.ZERO : start.after();
+        Position last = at;
         boolean more = true;
         try {
             while (more) {
                 ArchivePage page = pages.read(at, Position.MAX, PAGE_EVENTS, PAGE_BYTES);
                 damage.addAll(unreadable(id, page));
-                if (page.events().count() > 0) {
-                    first = events == 0 ? page.events().first() : first;
-                    at = page.events().last();
+                Chunk read = page.events();
+                for (int i = 0; i < read.count() && !read.position(i).isAfter(cut); i++) {
+                    last = read.position(i);
+                    first = counted++ == 0 ? last : first;
                 }
+                at = read.count() > 0 ? read.last() : at;
                 events += page.events().count();
                 more = page.more() && page.events().count() > 0;
             }
@@ -120,7 +164,7 @@ public final class BackupCheck {
             throw new IOException(e.getMessage(), e);
         }
         damage.addAll(miscounted(segments, start, events));
-        return new Checked(id, segments.parts().size(), segments.bytes(), events, first, at, damage);
+        return new Checked(id, member, segments.parts().size(), segments.bytes(), counted, first, last, damage);
     }
 
     private static List<String> unreadable(StreamId id, ArchivePage page) {

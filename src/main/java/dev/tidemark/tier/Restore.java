@@ -12,6 +12,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.SegmentChain.Part;
@@ -46,7 +47,7 @@ public final class Restore {
     private static final long LARGE_BYTES = 16 << 10;
 
     /** Limits that every stored event keeps, whatever the server had. */
-    private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
+    static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
 
@@ -60,6 +61,8 @@ public final class Restore {
 
     /** The streams that earlier runs have written. */
     private final Set<Backed> written = new HashSet<>();
+
+    private final List<String> leftOut = new ArrayList<>();
 
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
@@ -127,16 +130,44 @@ public final class Restore {
     }
 
     /**
-     * Writes all streams that weren't deleted.
+     * Writes all streams that weren't deleted, for a single server. The members of a spread stream become the stripes of one stream. A member
+     * without the others, as the folder of a shard has it, is left out: see {@link #leftOut}.
      *
      * @param root where the archives are to be: an empty directory
      * @throws IOException if there is no backup, or if it can't be read
      * @throws ArchiveException if the archives can't be written
      */
     public void run(Path root) throws IOException {
-        if (run(root, record -> Long.MAX_VALUE) == 0) {
-            throw new IOException("there is no backup with a stream");
+        TierListing listing = TierListing.of(store);
+        Map<StreamName, StreamRecord> spread = new TreeMap<>();
+        for (Backed stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+            if (stream.record().fixed().spread() > 1) {
+                spread.put(stream.record().id().name(), stream.record());
+            }
         }
+        int count = run(
+                root,
+                listing,
+                record -> spread.containsKey(record.id().name()) ? record.tombstone() : record,
+                record -> Long.MAX_VALUE);
+        for (StreamRecord record : spread.values()) {
+            Membership member = record.membership();
+            if (member == null) {
+                report.accept(new SpreadRestore(store, root, record).run());
+                count++;
+            } else {
+                leftOut.add(record.id().name() + " is left out: this is only member " + member.index() + " of its "
+                        + record.fixed().spread() + " members; 'tidemark backup' copies a whole spread stream");
+            }
+        }
+        if (count == 0) {
+            throw new IOException(leftOut.isEmpty() ? "there is no backup with a stream" : String.join("; ", leftOut));
+        }
+    }
+
+    /** The members of spread streams that {@link #run(Path)} hasn't written, in words. */
+    public List<String> leftOut() {
+        return List.copyOf(leftOut);
     }
 
     /** Writes the newest events of the streams as the store has them now, and returns the number of streams. */

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * s/&lt;stream&gt;/&lt;generation&gt;/stream/&lt;epoch&gt;-&lt;n&gt;.json                            the stream's record; the highest name counts
  * s/&lt;stream&gt;/&lt;generation&gt;/pruned/&lt;through&gt;                                   segments up to there were removed by retention
  * s/&lt;stream&gt;/&lt;generation&gt;/log/&lt;yyyy-mm-dd&gt;/&lt;through&gt;_&lt;after&gt;_&lt;epoch&gt;.seg     a segment: events with after &lt; id ≤ through
+ * s/&lt;stream&gt;/&lt;generation&gt;/cut/&lt;n&gt;                                            only in a backup: a {@link BackupCut}
  * </pre>
  *
  * The stream is written as the name of its folder on disk, with {@code !} for {@code %} and {@code ~}.
@@ -30,7 +31,7 @@ record StreamObjects(String folder) {
     /** The epoch of a stream that was never kept by a cluster. */
     static final long EPOCH = 0;
 
-    private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned)/.*");
+    private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
     private static final Pattern SEGMENT =
             Pattern.compile(".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})\\.seg");
     private static final Pattern PRUNED = Pattern.compile(".*/pruned/(\\d{13,19})-(\\d{20})");

@@ -70,7 +70,7 @@ final class StreamUpload {
         try {
             return known
                     && isRecorded()
-                    && objects.expired(id(), source.settings()) == 0
+                    && objects.expired(id(), source.settings(), source.cut()) == 0
                     && !objects.lacksStart(id(), archive(), filesLeave);
         } catch (RuntimeException gone) {
             return true;
@@ -133,7 +133,7 @@ final class StreamUpload {
             recorded = source.settings();
             recordedRevision = source.revision();
         }
-        objects.prune(id(), source.settings());
+        objects.prune(id(), source.settings(), source.cut());
         objects.learnStart(id(), archive, filesLeave);
     }
 

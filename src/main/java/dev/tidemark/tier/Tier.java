@@ -1,11 +1,13 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -59,6 +61,18 @@ public final class Tier {
         figures = new TierFigures(clock, pace.maxLagMs());
         upload = new TierUpload(
                 new TierObjects(store, index, owner, data, clock, figures), sources, moved, clock, pace, figures);
+    }
+
+    /** The size of a stream's copy, with as many of the oldest segments as it takes to free {@code wantedBytes}. Doesn't block. */
+    public ArchiveSize size(StreamId stream, long wantedBytes) {
+        SegmentChain segments = index.of(stream).segments();
+        List<ArchiveSize.Piece> removable = wantedBytes <= 0 || segments.isEmpty()
+                ? List.of()
+                : segments.withoutLast().parts().stream()
+                        .map(part -> new ArchiveSize.Piece(
+                                part.range().through(), part.object().bytes()))
+                        .toList();
+        return ArchiveSize.of(segments.bytes(), removable, wantedBytes);
     }
 
     /** The safe mark S. */

@@ -368,18 +368,19 @@ class TierObjects {
     }
 
     /** Number of the oldest segments that the stream's limits want removed. Those that a start needs stay. Doesn't block. */
-    int expired(StreamId stream, StreamSettings settings) {
+    int expired(StreamId stream, StreamSettings settings, Position cut) {
         SegmentChain segments = index.of(stream).segments();
         boolean byAge =
                 settings.archiveMaxAgeMs() != Units.NONE && !stream.generation().isAdopted();
         long oldestMs = byAge ? clock.wallMs() - settings.archiveMaxAgeMs() : 0;
-        long bytes = settings.archiveMaxBytes() == Units.NONE ? 0 : segments.bytes();
+        long bytes = settings.ownArchiveMaxBytes() == Units.NONE ? 0 : segments.bytes();
         long neededFromMs = segments.through().ms() - Restore.neededMs(settings);
         int gone = 0;
         while (gone < segments.parts().size() - 1
                 && segments.parts().get(gone).range().through().ms() <= neededFromMs) {
             Part oldest = segments.parts().get(gone);
-            if (bytes <= settings.archiveMaxBytes() && oldest.range().through().ms() >= oldestMs) {
+            Position last = oldest.range().through();
+            if (bytes <= settings.ownArchiveMaxBytes() && last.ms() >= oldestMs && last.isAfter(cut)) {
                 break;
             }
             bytes -= oldest.object().bytes();
@@ -389,8 +390,8 @@ class TierObjects {
     }
 
     /** Removes the segments that are {@link #expired}. */
-    void prune(StreamId stream, StreamSettings settings) throws IOException {
-        int gone = expired(stream, settings);
+    void prune(StreamId stream, StreamSettings settings, Position cut) throws IOException {
+        int gone = expired(stream, settings, cut);
         if (gone > 0) {
             StreamObjects objects = StreamObjects.of(stream);
             SegmentChain segments = index.of(objects).segments();

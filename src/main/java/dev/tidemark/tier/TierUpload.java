@@ -88,9 +88,19 @@ public final class TierUpload {
      *
      * @param archive gives its local archive; fails if the stream is gone
      * @param revision of its record, which may change without its settings
+     * @param cut segments up to here go; see {@link dev.tidemark.stream.ArchiveCut}
      */
     public record Source(
-            StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {}
+            StreamId id,
+            StreamSettings settings,
+            Supplier<? extends ArchiveReader> archive,
+            long revision,
+            Position cut) {
+        /** A stream that applies its limits itself. */
+        public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
+            this(id, settings, archive, revision, Position.ZERO);
+        }
+    }
 
     /** Work on one stream that waits for the store. */
     private interface Step {

@@ -109,7 +109,19 @@ final class LocalCluster implements AutoCloseable {
     /** The node that serves a stream. */
     NodeProcess owner(String stream) {
         Api.Answer answer = api().get(Api.stream(stream) + "/tail?n=1");
-        String owner = answer.response().headers().firstValue("Tidemark-Owner").orElseThrow();
+        return nodeAt(answer.response().headers().firstValue("Tidemark-Owner").orElseThrow());
+    }
+
+    /** The node that serves a member of a spread stream. */
+    NodeProcess owner(String stream, int member) {
+        return nodeAt(api().get(Api.stream(stream))
+                .json()
+                .getJsonArray("members")
+                .getJsonObject(member)
+                .getString("owner"));
+    }
+
+    private NodeProcess nodeAt(String owner) {
         return nodes.stream()
                 .filter(node -> node.api().url().equals(owner))
                 .findFirst()

@@ -287,6 +287,12 @@ public final class ExcerptCodec {
         to.putShort((short) text.length).put(text);
     }
 
+    /** Gives a whole excerpt another stripe. */
+    public static void moveTo(int stripe, byte[] excerpt) {
+        I32.set(excerpt, STRIPE_AT, stripe);
+        I32.set(excerpt, CRC_AT, crc(new CRC32C(), excerpt, excerpt.length));
+    }
+
     public static int crc(CRC32C crc, byte[] bytes, int length) {
         crc.reset();
         crc.update(bytes, 0, CRC_AT);

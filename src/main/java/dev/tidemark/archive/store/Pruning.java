@@ -7,9 +7,12 @@ import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -111,6 +114,33 @@ public final class Pruning {
             earlierBytes = before.earlierBytes;
         }
         return new Pruning(cut, next, cut == null ? MissingFiles.NONE : MissingFiles.find(lease, first, cut));
+    }
+
+    /** The size of an archive, with as many of the oldest files as it takes to free {@code wantedBytes}. Blocks. */
+    public static ArchiveSize size(StreamArchive archive, long wantedBytes) {
+        List<ArchiveSize.Piece> oldest = wantedBytes <= 0 || archive.bytes() <= archive.newestFileBytes()
+                ? List.of()
+                : archive.read(List::of, lease -> oldest(lease, wantedBytes));
+        return new ArchiveSize(archive.bytes(), oldest);
+    }
+
+    /** The oldest files that can go, until they have {@code wantedBytes} together. Files that only go together are one piece. */
+    private static List<ArchiveSize.Piece> oldest(ReaderLease lease, long wantedBytes) {
+        List<ArchiveSize.Piece> pieces = new ArrayList<>();
+        ArchiveTotals start = null;
+        long bytes = 0;
+        for (int file = 0; file < lease.files() && bytes < wantedBytes; file++) {
+            ArchiveTotals before = head(lease, file);
+            if (before == null || (file > 0 && endsWithLoss(lease, file - 1))) {
+                continue;
+            }
+            if (start != null) {
+                pieces.add(new ArchiveSize.Piece(before.last, before.earlierBytes - start.earlierBytes));
+                bytes += before.earlierBytes - start.earlierBytes;
+            }
+            start = before;
+        }
+        return pieces;
     }
 
     /** The totals before a file, as its first waypoint tells them; null if that can't be read. */

@@ -146,6 +146,11 @@ public record StreamSettings(Map<Setting, Object> values) {
         return number(Setting.ARCHIVE_MAX_BYTES);
     }
 
+    /** The limit that an archive applies by itself. The members of a spread stream have none: their head tells them how far to prune. */
+    public long ownArchiveMaxBytes() {
+        return spread() > 1 ? Units.NONE : archiveMaxBytes();
+    }
+
     /** True if the archive's oldest files may be removed. */
     public boolean prunesArchive() {
         return archiveMaxAgeMs() != Units.NONE || archiveMaxBytes() != Units.NONE;

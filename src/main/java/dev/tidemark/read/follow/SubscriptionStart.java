@@ -121,6 +121,7 @@ public record SubscriptionStart(
         Cursor cursor;
         try {
             cursor = ReadRange.cursor("after", after, source.generation());
+            RangeRead.checkFloors(source, ReaderPlace.at(cursor));
         } catch (Problem wrong) {
             return wrong.kind() == Problem.Kind.GENERATION_CHANGED && !request.closeOnGap()
                     ? Future.succeededFuture(earliest(reset(source)))

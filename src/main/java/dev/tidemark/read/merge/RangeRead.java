@@ -1,6 +1,7 @@
 package dev.tidemark.read.merge;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -55,10 +56,31 @@ public final class RangeRead implements Reads.Scan {
         ReadRange range;
         try {
             range = ReadRange.of(request, source.stream().id().generation());
+            checkFloors(source, range.place());
         } catch (Problem wrong) {
             return Future.failedFuture(wrong);
         }
         return start(source, request, range);
+    }
+
+    /**
+     * Refuses a place with two floors for each stripe. Only a spread stream with a window gives these, before it is restored with stripes.
+     *
+     * @throws Problem bad request, with a cursor that has the first row of floors
+     */
+    public static void checkFloors(StreamSource source, ReaderPlace place) {
+        int stripes = source.stream().stripes();
+        if (stripes > 1 && place.floors().size() == 2 * stripes) {
+            Cursor instead = new Cursor(
+                    source.generation(), place.through(), place.floors().subList(0, stripes));
+            throw Problem.badParameter(
+                            "after",
+                            "the cursor is from the time when stream '"
+                                    + source.stream().name()
+                                    + "' was spread; go on after " + instead
+                                    + ", which skips nothing, but may repeat events")
+                    .with("cursor", instead.toString());
+        }
     }
 
     /** Starts a read of final events that refuses nothing. */

@@ -60,12 +60,18 @@ public final class LocalState implements ShardState {
                                     data,
                                     live.result(),
                                     records,
-                                    listed.result().comparedWith(registry),
+                                    unlessSpread(listed.result().comparedWith(registry)),
                                     OnDisk.archive(vertx, options, data, steps, clock),
                                     null,
                                     Evidence.Claims.NONE)));
                 })
                 .map(found -> new LocalState(vertx, found));
+    }
+
+    private static StreamRecords.Listing unlessSpread(StreamRecords.Listing listing) {
+        listing.streams().forEach(record -> TierStart.unlessSpread(record, "the data directory"));
+        listing.absent().forEach(record -> TierStart.unlessSpread(record, "Redis"));
+        return listing;
     }
 
     /**

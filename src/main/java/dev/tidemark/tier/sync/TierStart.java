@@ -1,5 +1,6 @@
 package dev.tidemark.tier.sync;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.settings.StreamSettings;
@@ -80,7 +81,7 @@ public final class TierStart {
             LOG.info("the data directory is new: looking for streams in {}", url);
             data.mark(FormatMark.of(url.open()));
             data.fillArchive(directory -> {
-                int streams = restore.run(directory, record -> neededMs(record, defaults));
+                int streams = restore.run(directory, record -> neededMs(unlessSpread(record, "tier.url"), defaults));
                 LOG.info("the data directory is new: {} streams are taken from {}", streams, url);
             });
             StopMark mark = new TierOwner(url.open(), data.id(), 0, data.path()).inherit(restore::hasAllOf);
@@ -92,6 +93,21 @@ public final class TierStart {
             throw new IllegalStateException(
                     "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Refuses a spread stream, because a single server would serve one member as the whole stream.
+     *
+     * @param place where the record was found
+     */
+    @CanIgnoreReturnValue
+    public static StreamRecord unlessSpread(StreamRecord record, String place) {
+        if (record.fixed().spread() > 1) {
+            throw new IllegalStateException(
+                    place + " has a part of the spread stream '" + record.id().name()
+                            + "', which only a cluster can serve. 'tidemark backup' and 'tidemark restore' bring it to a single server");
+        }
+        return record;
     }
 
     /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */

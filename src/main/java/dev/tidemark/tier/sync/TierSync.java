@@ -2,6 +2,7 @@ package dev.tidemark.tier.sync;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -161,6 +162,11 @@ public final class TierSync {
 
     public ArchiveReader over(ArchiveReader local, LiveStream stream) {
         return tier.over(local, stream.id(), stream.stripes());
+    }
+
+    /** See {@link Tier#size}. */
+    public ArchiveSize size(StreamId stream, long wantedBytes) {
+        return tier.size(stream, wantedBytes);
     }
 
     public TierFigures figures() {

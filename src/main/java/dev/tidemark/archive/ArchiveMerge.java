@@ -1,0 +1,255 @@
+package dev.tidemark.archive;
+
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.format.ProducerCheckpoint;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.Position;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the archives of a spread stream's members into one archive, in which member i is stripe i. The result has no hole: it begins behind
+ * the highest position that a member has pruned, and ends at a cut that all members have reached. A loss stands behind all events that lie
+ * within it, so that a reader who starts among these is told, too. Blocks; one thread.
+ */
+public final class ArchiveMerge {
+    private static final int PART_BYTES = 64 << 10;
+
+    /**
+     * A member.
+     *
+     * @param archive open, and without damage
+     * @param lossesAtEnd losses behind its last event
+     */
+    public record Member(StreamArchive archive, List<Gap> lossesAtEnd) {}
+
+    private final Generation generation;
+    private final List<Lane> lanes = new ArrayList<>();
+    private final Position begin;
+    private final Position cut;
+    private final ArchiveRebuild target;
+    private final ExcerptCodec codec = new ExcerptCodec();
+    private final Excerpt excerpt = new Excerpt();
+
+    /** @param target a new archive with a stripe for each member */
+    public ArchiveMerge(Generation generation, List<Member> members, Position cut, ArchiveRebuild target) {
+        this.generation = generation;
+        this.cut = cut;
+        this.target = target;
+        members.forEach(member -> lanes.add(new Lane(lanes.size(), member)));
+        begin = members.stream()
+                .flatMap(member -> member.archive.removed().stream())
+                .map(Gap::to)
+                .reduce(Position.ZERO, Position::max);
+    }
+
+    /** Writes and publishes the archive. */
+    public void run() {
+        leaveOutBeginning();
+        PriorityQueue<Lane> next = new PriorityQueue<>(Comparator.comparing((Lane lane) -> lane.items.element().place)
+                .thenComparing(lane -> lane.items.element().missing != null));
+        lanes.stream().filter(Lane::hasNext).forEach(next::add);
+        for (Lane lane = next.poll(); lane != null; lane = next.poll()) {
+            write(lane.stripe, lane.items.remove());
+            if (lane.hasNext()) {
+                next.add(lane);
+            }
+        }
+        writeProducers();
+        target.publish();
+    }
+
+    /** Counts the events up to {@link #begin} as pruned. */
+    private void leaveOutBeginning() {
+        Map<Integer, StripeCount> counts = new TreeMap<>();
+        ArchiveTotals before = new ArchiveTotals();
+        for (Lane lane : lanes) {
+            StripeCount count = lane.skipBeginning();
+            if (count.total() > 0) {
+                counts.put(lane.stripe, count);
+                before.events += count.uncounted() + count.events();
+            }
+        }
+        before.last = begin;
+        before.take(counts);
+        codec.waypoint(generation.number(), before);
+        writeCoded();
+    }
+
+    private void write(int stripe, Item item) {
+        Missing missing = item.missing;
+        if (missing == null) {
+            ExcerptCodec.moveTo(stripe, item.event);
+            target.take(item.event);
+        } else {
+            codec.missing(stripe, missing.ordinals, missing.lost, missing.after, missing.through, target.last());
+            writeCoded();
+        }
+    }
+
+    private void writeProducers() {
+        Map<Integer, List<StoredRequest>> requests = new TreeMap<>();
+        lanes.forEach(lane -> requests.put(lane.stripe, lane.requestsAtCut()));
+        requests.values().removeIf(List::isEmpty);
+        if (!requests.isEmpty()) {
+            for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
+                codec.producers(part, target.last());
+                writeCoded();
+            }
+        }
+    }
+
+    private void writeCoded() {
+        target.take(Arrays.copyOf(codec.bytes(), codec.length()));
+    }
+
+    private record Missing(OrdinalRange ordinals, boolean lost, Position after, Position through) {}
+
+    /**
+     * An event's excerpt, or missing ordinals.
+     *
+     * @param place the event's id; missing ordinals stand behind the events up to here
+     */
+    @SuppressWarnings("ArrayRecordComponent") // nobody compares items
+    private record Item(
+            Position place,
+            byte[] event,
+            long ordinal,
+            @Nullable Missing missing) {}
+
+    /** Reads one member up to the cut. */
+    private final class Lane {
+        private final int stripe;
+        private final Member member;
+        private final ArchiveCopy copy;
+        private final Deque<Item> items = new ArrayDeque<>();
+
+        /** Missing ordinals whose place depends on the next event. */
+        private final List<Missing> waiting = new ArrayList<>();
+
+        private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
+        private final List<StoredRequest> requests = new ArrayList<>();
+
+        /** The ordinals that the member had pruned; null before its first waypoint. */
+        private @Nullable StripeCount pruned;
+
+        private long lastOrdinal;
+        private boolean ended;
+
+        Lane(int stripe, Member member) {
+            this.stripe = stripe;
+            this.member = member;
+            copy = member.archive.copy(Position.ZERO);
+        }
+
+        StripeCount skipBeginning() {
+            boolean unused = hasNext();
+            StripeCount count = pruned == null ? StripeCount.NONE : pruned;
+            while (!begin.equals(Position.ZERO)
+                    && hasNext()
+                    && !items.element().place.isAfter(begin)) {
+                Item item = items.remove();
+                Missing missing = item.missing;
+                count = missing == null ? count.events(1, item.ordinal) : count.missing(missing.ordinals, missing.lost);
+            }
+            return count;
+        }
+
+        boolean hasNext() {
+            while (items.isEmpty() && !ended) {
+                byte[] part = copy.next(PART_BYTES).excerpts();
+                if (part.length == 0) {
+                    end();
+                }
+                for (int at = 0; at < part.length && !ended; at += excerpt.length()) {
+                    int length = ExcerptCodec.intAt(part, at + ExcerptCodec.LENGTH_AT);
+                    System.arraycopy(part, at, excerpt.room(length), 0, length);
+                    if (!excerpt.check(length)) {
+                        throw new ArchiveException(ArchiveException.Kind.DAMAGED, "member " + stripe + " is damaged");
+                    }
+                    take();
+                }
+            }
+            return !items.isEmpty();
+        }
+
+        private void take() {
+            if (excerpt.isWaypoint()) {
+                pruned = pruned == null ? excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE) : pruned;
+            } else if (excerpt.isMissing()) {
+                waiting.add(new Missing(
+                        excerpt.ordinals(), excerpt.isLost(), excerpt.missingAfter(), excerpt.missingThrough()));
+            } else if (excerpt.isProducers()) {
+                List<ProducerCheckpoint.Part> parts = checkpoint.add(excerpt.producersPart());
+                if (parts != null) {
+                    requests.clear();
+                    parts.forEach(part -> requests.addAll(part.requests()));
+                }
+            } else if (excerpt.isEvent() && excerpt.compareKey(cut) > 0) {
+                end();
+            } else if (excerpt.isEvent()) {
+                event();
+            }
+        }
+
+        private void event() {
+            Position id = excerpt.key();
+            place(id.previous());
+            items.add(new Item(id, Arrays.copyOf(excerpt.bytes(), excerpt.length()), excerpt.ordinal(), null));
+            StoredRequest request = excerpt.hasProducer() ? excerpt.storedRequest() : null;
+            if (request != null) {
+                requests.add(request);
+            }
+            lastOrdinal = Math.max(lastOrdinal, excerpt.ordinal());
+        }
+
+        private void place(Position highest) {
+            for (Missing missing : waiting) {
+                items.add(new Item(Position.min(missing.through, highest), new byte[0], 0, missing));
+                lastOrdinal = Math.max(lastOrdinal, missing.ordinals.last());
+            }
+            waiting.clear();
+        }
+
+        /** Keeps the losses that begin below the cut. Nobody knows the size of those at the end, so each gets one ordinal. */
+        private void end() {
+            ended = true;
+            waiting.removeIf(missing -> missing.lost && !missing.after.isBefore(cut));
+            waiting.replaceAll(missing ->
+                    new Missing(missing.ordinals, missing.lost, missing.after, Position.min(missing.through, cut)));
+            place(cut);
+            for (Gap loss : member.lossesAtEnd) {
+                if (loss.from().isBefore(cut)) {
+                    long ordinal = Math.max(lastOrdinal, pruned == null ? 0 : pruned.lastOrdinal()) + 1;
+                    waiting.add(new Missing(
+                            new OrdinalRange(ordinal, ordinal), true, loss.from(), Position.min(loss.to(), cut)));
+                    place(cut);
+                }
+            }
+        }
+
+        /** Only a later checkpoint may know the requests whose events the member has pruned. */
+        List<StoredRequest> requestsAtCut() {
+            List<StoredRequest> all = new ArrayList<>(requests);
+            member.archive.producers().values().stream()
+                    .flatMap(List::stream)
+                    .filter(request -> !request.ids().highest().isAfter(Position.min(begin, cut)))
+                    .forEach(all::add);
+            return StoredRequest.withoutOutdated(all);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package dev.tidemark.spread;
+
+import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.read.Verification;
+import dev.tidemark.stream.ArchiveCut;
+import io.vertx.core.Future;
+
+/** The calls that a shard takes for the archives of its members of spread streams. They fail with "not found" if it has no such member. */
+public interface ArchiveCalls {
+    /** The sizes of a member's archive, each with as many of the oldest pieces as it takes to free that many bytes. */
+    Future<Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes);
+
+    /** Lets a member prune up to a cut. That happens a little later. The member forgets the cut when it changes its node. */
+    Future<Void> prune(StreamId stream, ArchiveCut cut);
+
+    /** The number of a member's final events above the position at which its stream begins. */
+    Future<Long> lengthAbove(StreamId stream, Position begin);
+
+    /**
+     * A step of a member's check. Fails with a conflict if the check has begun on another node, or has rested too long.
+     *
+     * @param check tells this check from others
+     * @param step from 0, which begins the check; the last one may be asked for again
+     */
+    Future<Verification.Step> verify(StreamId stream, long check, int step);
+
+    /** Ends a check early. */
+    Future<Void> stopCheck(StreamId stream, long check);
+
+    /** The sizes of the local files, and of the copy in the tier. */
+    record Sizes(ArchiveSize files, ArchiveSize segments) {}
+}

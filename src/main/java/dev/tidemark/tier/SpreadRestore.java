@@ -1,0 +1,101 @@
+package dev.tidemark.tier;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveMerge;
+import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Setting;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+
+/**
+ * Makes one stream with k stripes of the k members in a backup. Each member is first restored as any stream is, which turns its damage into
+ * losses. These archives are then merged and removed. Blocks; one thread, and one stream.
+ */
+final class SpreadRestore {
+    /** No stream's folder has this name. */
+    private static final String SCRATCH = "!members";
+
+    private final ObjectStore store;
+    private final Path root;
+    private final StreamRecord whole;
+    private final List<Archive> opened = new ArrayList<>();
+    private final List<String> damage = new ArrayList<>();
+    private long lost;
+
+    /** @param root the directory of the new archives */
+    SpreadRestore(ObjectStore store, Path root, StreamRecord whole) {
+        this.store = store;
+        this.root = root;
+        this.whole = whole;
+    }
+
+    Restore.Restored run() throws IOException {
+        BackedMembers backed = BackedMembers.of(store, whole);
+        damage.addAll(backed.damage());
+        try {
+            List<ArchiveMerge.Member> members = new ArrayList<>();
+            for (BackedMembers.Member member : backed.members()) {
+                members.add(restore(member, backed.cut().members().get(members.size())));
+            }
+            return merge(members, backed.cut().through());
+        } finally {
+            opened.forEach(Archive::close);
+            Disk.deleteTree(root.resolve(SCRATCH));
+        }
+    }
+
+    private ArchiveMerge.Member restore(BackedMembers.Member member, BackupCut.Member atCut) throws IOException {
+        Path folder = root.resolve(SCRATCH).resolve(member.store().folder());
+        Restore restore = new Restore(member.store(), restored -> {
+            lost += restored.lost();
+            restored.damage()
+                    .forEach(what -> damage.add("member " + member.store().member() + ": " + what));
+        });
+        int unused = restore.run(
+                folder, member.store().listing(whole.id()), UnaryOperator.identity(), record -> Long.MAX_VALUE);
+        Restore.Backed backed = member.backed();
+        if (backed == null) {
+            new StreamRecords(folder).create(whole);
+        }
+        Archive archives = new Archive(folder, Restore.LIMITS, () -> 0);
+        opened.add(archives);
+        StreamArchive archive = archives.stream(backed == null ? whole : backed.record());
+        archive.open();
+        Position last = archive.watermark();
+        List<Gap> losses = new ArrayList<>();
+        if (last.isBefore(atCut.last())) {
+            losses.add(new Gap(last, atCut.last(), Gap.Reason.LOST));
+        }
+        // The archive has a loss if a later event has come since the cut.
+        atCut.losses().stream().filter(loss -> !last.isAfter(loss.to())).forEach(losses::add);
+        return new ArchiveMerge.Member(archive, losses);
+    }
+
+    private Restore.Restored merge(List<ArchiveMerge.Member> members, Position cut) {
+        Map<Setting, Object> settings = new EnumMap<>(Setting.class);
+        settings.putAll(whole.settings());
+        settings.remove(Setting.SPREAD);
+        settings.put(Setting.STRIPES, (long) members.size());
+        StreamRecord record =
+                new StreamRecord(whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null);
+        new StreamRecords(root).create(record);
+        AtomicLong foldMs = new AtomicLong();
+        try (Archive archives = new Archive(root, Restore.LIMITS, foldMs::get);
+                ArchiveRebuild archive = new ArchiveRebuild(archives, record, Position.ZERO, foldMs::set)) {
+            new ArchiveMerge(whole.id().generation(), members, cut, archive).run();
+            return new Restore.Restored(whole.id(), archive.events(), archive.last(), lost, damage);
+        }
+    }
+}
