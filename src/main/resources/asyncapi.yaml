@@ -57,6 +57,11 @@ channels:
               type: string
               enum: [archive, skip, close]
               default: archive
+            member:
+              description: One member of a spread stream, in place of the whole.
+              type: integer
+              minimum: 0
+              maximum: 63
             heartbeat:
               description: Seconds of silence after which a heartbeat comes.
               type: integer
@@ -166,8 +171,12 @@ components:
             description: How many events are missing. Only there if that is known exactly.
             type: integer
             minimum: 1
+          member:
+            description: The member of a spread stream whose events are missing.
+            type: integer
+            minimum: 0
     sealed:
-      summary: The order is final up to here. Only in streams with an acceptance window.
+      summary: The order is final up to here. Only in streams with an acceptance window, stripes or members.
       payload:
         type: object
         required: [type, through]

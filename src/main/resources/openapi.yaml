@@ -130,7 +130,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409':
-          description: The setting can't change any more (`stripes`, `roll`).
+          description: The setting can't change any more (`stripes`, `roll`), or `spread` needs a newer version on all nodes.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -236,6 +236,7 @@ paths:
           in: header
           description: For 15 minutes, the same key with the same body gets the first answer again.
           schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[ -~]+$'}
+        - $ref: '#/components/parameters/member'
       requestBody:
         required: true
         content:
@@ -311,7 +312,7 @@ paths:
           schema: {type: string, minLength: 1}
         - name: before
           in: query
-          description: End before this cursor or event id.
+          description: End before this cursor or event id. To end before a provisional event, use its id.
           schema: {type: string, minLength: 1}
         - name: from
           in: query
@@ -354,6 +355,7 @@ paths:
           in: header
           description: Only for event streams. Browsers send the `id` of the last message that they got.
           schema: {type: string}
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: The events.
@@ -427,12 +429,32 @@ paths:
           schema: {type: integer, minimum: 0, maximum: 10000, default: 10}
         - $ref: '#/components/parameters/view'
         - $ref: '#/components/parameters/control'
+        - name: member
+          in: query
+          description: One member of a spread stream. With `keys`, several ones, with commas between.
+          schema: {type: string, pattern: '^\d{1,2}(,\d{1,2})*$'}
+        - name: keys
+          in: query
+          description: The first phase of a client's own tail of a spread stream. True to get the ids of each member's newest events.
+          schema: {type: boolean, default: false}
+        - name: between
+          in: query
+          description: The second phase. Pairs such as `EVT…-EVT…`, with commas between; each names the first and the last event of one member.
+          schema: {type: string}
+        - name: Tidemark-Direct
+          in: header
+          description: True if the client can read a tail in two phases. A spread stream may then answer with its members' owners.
+          schema: {type: boolean}
       responses:
         '200':
           description: The newest events, oldest first.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Tail'}
+              schema:
+                oneOf:
+                  - $ref: '#/components/schemas/Tail'
+                  - $ref: '#/components/schemas/MemberKeys'
+                  - $ref: '#/components/schemas/MemberEvents'
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/EventLine'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -468,6 +490,8 @@ paths:
       operationId: seam
       tags: [streams]
       summary: Show where the archive ends and the live log begins
+      parameters:
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: The seam.
@@ -486,6 +510,8 @@ paths:
       operationId: audit
       tags: [streams]
       summary: Account for every event that was ever appended
+      parameters:
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: In each stripe, `appended` is the sum of `archived`, `live`, `lost`, `void` and `pending`, or there are `mismatches`.
@@ -504,6 +530,8 @@ paths:
       operationId: fold
       tags: [streams]
       summary: Fold the live log into the archive now
+      parameters:
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: Everything up to the watermark is archived.
@@ -554,6 +582,8 @@ paths:
       operationId: verify
       tags: [streams]
       summary: Check the archive, and its seam with the live log
+      parameters:
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: Progress and findings as the check proceeds. The last line has `type` `end`; without that line, the check was cut off.
@@ -573,6 +603,8 @@ paths:
       operationId: record
       tags: [streams]
       summary: Get the stream's record for a backup
+      parameters:
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: Name, generation and the settings that were chosen for the stream.
@@ -620,6 +652,7 @@ paths:
           in: query
           description: Begin behind this event. Left out, the segment begins with the earliest.
           schema: {type: string}
+        - $ref: '#/components/parameters/member'
       responses:
         '200':
           description: The segment.
@@ -747,8 +780,13 @@ components:
     view:
       name: view
       in: query
-      description: '`sealed` leaves out events whose place isn''t final yet. Only streams with an acceptance window or with stripes have such events. In the view `live`, a rising range gives them last, marked `provisional`, in the order of their arrival.'
+      description: '`sealed` leaves out events whose place isn''t final yet. Only streams with an acceptance window, stripes or members have such events. In the view `live`, a rising range gives them last, marked `provisional`, in the order of their arrival.'
       schema: {type: string, enum: [live, sealed], default: live}
+    member:
+      name: member
+      in: query
+      description: One member of a spread stream, in place of the whole. Its cursors hold only for that member.
+      schema: {type: integer, minimum: 0, maximum: 63}
     control:
       name: control
       in: query
@@ -864,6 +902,55 @@ components:
           description: How many events are missing. Only there if that is known exactly.
           type: integer
           minimum: 1
+        member:
+          description: The member of a spread stream whose events are missing.
+          type: integer
+          minimum: 0
+
+    MissingMembers:
+      description: The members of a spread stream that didn't answer, and whose events and figures are left out. Missing if all have answered.
+      type: array
+      minItems: 1
+      items: {type: integer, minimum: 0}
+
+    MemberKeys:
+      description: |
+        The members' owners. With `keys`, only the members that have answered, and their newest ids. Choose the newest of all ids above the
+        highest `expired`. They are complete if every member has answered, and every `unsure_through` is below them.
+      type: object
+      required: [stream, generation, spread, members]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        generation: {$ref: '#/components/schemas/Generation'}
+        spread: {type: integer}
+        members:
+          type: array
+          items:
+            type: object
+            required: [member, shard, owner]
+            additionalProperties: false
+            properties:
+              member: {type: integer}
+              shard: {type: integer}
+              owner: {type: [string, 'null'], description: The address of the member's node; null while it has none.}
+              keys: {type: array, items: {$ref: '#/components/schemas/EventId'}, description: Oldest first.}
+              tail: {$ref: '#/components/schemas/EventIdOrNull', description: The member's place behind its keys.}
+              frontier: {$ref: '#/components/schemas/EventIdOrNull', description: The member gets no more events up to here.}
+              sealed: {$ref: '#/components/schemas/EventIdOrNull', description: The frontiers of all members have passed this.}
+              expired: {$ref: '#/components/schemas/EventIdOrNull', description: Retention has removed its events up to here.}
+              unsure_through: {$ref: '#/components/schemas/EventIdOrNull', description: Events up to here may be missing among its keys.}
+
+    MemberEvents:
+      description: The events that `between` names, pair by pair. Those of a silent member are left out, and so are the oldest ones of a large answer.
+      type: object
+      required: [stream, events]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        events:
+          type: array
+          items: {$ref: '#/components/schemas/Event'}
 
     EventLine:
       description: An event, which has no `type`, or a control line.
@@ -877,11 +964,13 @@ components:
             to: {$ref: '#/components/schemas/EventIdOrNull'}
             reason: {type: string}
             events: {type: integer, minimum: 1}
+            member: {type: integer, minimum: 0}
         - type: object
           required: [type, cursor, complete]
           properties:
             type: {const: end}
             cursor: {$ref: '#/components/schemas/Cursor'}
+            missing_members: {$ref: '#/components/schemas/MissingMembers'}
             complete:
               description: True if each event of the range that was acknowledged before the request was given, or lies in a gap. An answer that ends at its `limit` has covered the range up to its cursor.
               type: boolean
@@ -906,6 +995,7 @@ components:
         complete:
           description: True if these are exactly the newest events that were asked for.
           type: boolean
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
         behind:
           description: Number of entries that Redis has and that an adopted stream lacks as yet. Only there while it catches up.
           type: integer
@@ -1011,6 +1101,8 @@ components:
         live_bytes: {$ref: '#/components/schemas/Count'}
         archive_bytes: {$ref: '#/components/schemas/Count'}
         fold_lag_ms: {$ref: '#/components/schemas/Count'}
+        spread: {type: integer, description: Only there in a spread stream.}
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
         unavailable:
           description: The reason why the other figures are missing.
           type: string
@@ -1195,6 +1287,7 @@ components:
           description: Lost parts that are known without reading. Missing if there is none.
           type: array
           items: {$ref: '#/components/schemas/Gap'}
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
         generation: {$ref: '#/components/schemas/Generation'}
 
     Audit:
@@ -1335,6 +1428,7 @@ components:
         cursor:
           description: The last cursor of the stream, or the one to try again with.
           type: string
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
         expected_seq:
           description: The sequence number that the producer's next request must have.
           type: integer

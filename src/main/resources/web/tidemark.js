@@ -204,14 +204,14 @@ export function appendAll(stream, values, options = {}) {
  * @param {string} stream
  * @param {number} [n]
  * @param {{url?: string, token?: string, view?: 'live' | 'sealed'}} [options]
- * @returns {Promise<{events: object[], complete: boolean, cursor: string}>}
+ * @returns {Promise<{events: object[], complete: boolean, cursor: string, missing_members?: number[]}>}
  */
 export async function tail(stream, n = 10, { url, token, view } = {}) {
   const lines = { headers: { Accept: 'application/x-ndjson' } };
   const answer = await ask(addressOf(url, stream, 'tail', { n, view }), token, lines);
   const events = (await answer.text()).trimEnd().split('\n').map(parse);
-  const { complete, cursor } = events.pop();
-  return { events, complete, cursor };
+  const { complete, cursor, missing_members: missing } = events.pop();
+  return { events, complete, cursor, ...(missing && { missing_members: missing }) };
 }
 
 // ---- appends

@@ -185,7 +185,7 @@ export class Reader {
 
   view() {
     const { first, last } = this.rows;
-    const older = () => this.#turn({ before: first?.cursor }, 'These are the oldest events.');
+    const older = () => this.#turn({ before: first?.provisional ? first.id : first?.cursor }, 'These are the oldest events.');
     const newer = () => this.#turn({ after: last?.cursor }, 'These are the newest events. Go on to follow.');
     return html`<section class="reader" aria-label="Events">
       <div class="tools">

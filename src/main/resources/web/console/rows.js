@@ -156,5 +156,5 @@ function newRow({ id, cursor, at, payload, provisional, late, events: missing, r
   const text = document.createElement('span');
   text.textContent = id ? payload : `${missing ? events(missing) : 'Some events'} here ${missing === 1 ? 'is' : 'are'} ${REASONS[reason]}`;
   node.append(time, text);
-  return { node, id, cursor };
+  return { node, id, cursor, provisional };
 }

@@ -18,13 +18,14 @@ const NAMES = {
   chunk_max_events: 'Chunk: most events',
   chunk_max_bytes: 'Chunk: greatest size',
   stripes: 'Stripes',
+  spread: 'Members in different shards',
   roll: 'A new archive file',
   hold: 'Trims wait for the archive',
   respect_groups: 'Trims respect groups',
   ignore_groups: 'But not these groups',
   ignore_idle: 'Nor groups idle for',
 };
-const FIXED = ['stripes', 'roll'];
+const FIXED = ['stripes', 'spread', 'roll'];
 const OF_ADOPTION = ['hold', 'respect_groups', 'ignore_groups', 'ignore_idle'];
 
 export class SettingsForm {
@@ -44,6 +45,7 @@ export class SettingsForm {
     }
     const adoption = Object.fromEntries(OF_ADOPTION.filter(name => shown.adopted).map(name => [name, String(shown.adopted[name])]));
     const settings = { ...shown.settings, ...adoption };
+    const isFixed = name => FIXED.includes(name) || (name === 'acceptance_window' && 'spread' in settings);
     return html`<form class="card settings" aria-label="Settings" @submit=${event => this.#save(event, settings)}>
         <header>
           <h2>Settings</h2>
@@ -54,7 +56,7 @@ export class SettingsForm {
           .filter(name => name in settings)
           .map(
             name => html`<label title=${name}>${NAMES[name]}
-              <input name=${name} value=${settings[name]} ?disabled=${FIXED.includes(name)} autocomplete="off" spellcheck="false"></label>`,
+              <input name=${name} value=${settings[name]} ?disabled=${isFixed(name)} autocomplete="off" spellcheck="false"></label>`,
           )}
         <p class=${this.#refused ? 'trouble' : 'quiet'} role="status">${this.#said ?? nothing}</p>
         <button class="main">Save</button>

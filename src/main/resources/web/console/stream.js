@@ -48,8 +48,10 @@ export class StreamScreen {
 
   async #load() {
     this.#stream = await json(streamPath(this.name));
-    this.#rates.note(this.name, this.#stream.seam.appended);
-    this.reader.appended = this.#stream.seam.appended;
+    if (!this.#stream.seam.missing_members) {
+      this.#rates.note(this.name, this.#stream.seam.appended);
+      this.reader.appended = this.#stream.seam.appended;
+    }
   }
 
   view() {
@@ -80,7 +82,7 @@ export class StreamScreen {
           : nothing;
   }
 
-  #facts({ seam, adopted, warning }) {
+  #facts({ seam, adopted, members, warning }) {
     const pick = ms => go(link({ stream: this.name, from: Math.round(ms) }));
     const speed = this.#rates.of(this.name);
     return html`
@@ -93,12 +95,26 @@ export class StreamScreen {
       </p>
       ${warning ? html`<p class="trouble">${warning}</p>` : nothing}
       ${seam.last_fold.outcome === 'failed' ? html`<p class="trouble">The last fold failed: ${seam.last_fold.reason}</p>` : nothing}
-      ${adopted ? source(adopted) : nothing}
+      ${adopted ? source(adopted) : nothing} ${members ? spread(members, seam.missing_members) : nothing}
       <div class="large">
         ${legend()} ${tide(seam, Date.now(), { flow: this.#rates.flow(this.name), gaps: this.reader.gaps, here: this.reader.here, pick })} ${axis()}
       </div>
     `;
   }
+}
+
+/**
+ * The members of a spread stream, and those that the figures lack.
+ *
+ * @param {{owner: string | null}[]} members
+ * @param {number[]} [missing]
+ */
+function spread(members, missing) {
+  const nodes = new Set(members.map(({ owner }) => owner).filter(Boolean)).size;
+  return html`<p class="facts">
+    <span>Spread over <b>${members.length} members</b> on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}</span>
+    ${missing ? html`<span class="trouble">no answer from member ${missing.join(', ')}; the figures and events here lack that part</span>` : nothing}
+  </p>`;
 }
 
 /** The Redis stream that others write, what a trim waits for, and how long the server may be away. */
