@@ -72,7 +72,7 @@ public final class BackupCheck {
             report.accept(
                     BackedMembers.isWhole(stream.record())
                             ? checkMembers(stream.record())
-                            : check(stream, Position.MAX));
+                            : check(stream, Position.ZERO, Position.MAX));
         }
         return streams.size();
     }
@@ -101,12 +101,13 @@ public final class BackupCheck {
     private Checked checkMembers(StreamRecord whole) throws IOException {
         BackedMembers backed = BackedMembers.of(store, whole);
         List<String> damage = new ArrayList<>(backed.damage());
+        Position begin = begin(backed);
         List<Checked> all = new ArrayList<>();
         for (BackedMembers.Member member : backed.members()) {
             Backed stream = member.backed();
             if (stream != null) {
                 Checked checked = new BackupCheck(member.store())
-                        .check(stream, backed.cut().through());
+                        .check(stream, begin, backed.cut().through());
                 checked.damage()
                         .forEach(what -> damage.add("member " + member.store().member() + ": " + what));
                 all.add(checked);
@@ -127,8 +128,21 @@ public final class BackupCheck {
                 damage);
     }
 
-    /** @param cut later events are checked, but not counted in the result */
-    private Checked check(Backed stream, Position cut) throws IOException {
+    /** The highest position that a member had pruned. A restored stream begins there. */
+    private static Position begin(BackedMembers backed) throws IOException {
+        Position begin = Position.ZERO;
+        for (BackedMembers.Member member : backed.members()) {
+            Backed stream = member.backed();
+            CopiedPages.Start start = stream == null || stream.segments().isEmpty()
+                    ? null
+                    : new BackupCheck(member.store()).start(stream.segments());
+            begin = start == null ? begin : Position.max(begin, start.after());
+        }
+        return begin;
+    }
+
+    /** Checks all events. The result counts those with {@code begin < id <= cut}. */
+    private Checked check(Backed stream, Position begin, Position cut) throws IOException {
         Membership membership = stream.record().membership();
         int member = membership == null ? -1 : membership.index();
         StreamId id = stream.record().id();
@@ -153,8 +167,10 @@ public final class BackupCheck {
                 damage.addAll(unreadable(id, page));
                 Chunk read = page.events();
                 for (int i = 0; i < read.count() && !read.position(i).isAfter(cut); i++) {
-                    last = read.position(i);
-                    first = counted++ == 0 ? last : first;
+                    if (read.position(i).isAfter(begin)) {
+                        last = read.position(i);
+                        first = counted++ == 0 ? last : first;
+                    }
                 }
                 at = read.count() > 0 ? read.last() : at;
                 events += page.events().count();

@@ -199,6 +199,7 @@ class SpreadRestoreIT {
         }
         assertEquals(List.of(), restored.get(0).damage());
         assertEquals(List.of(), check().damage());
+        assertEquals(archive.events(), check().events());
         assertEquals(2, FormatMark.of(store()));
     }
 
