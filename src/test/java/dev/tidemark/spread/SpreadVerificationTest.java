@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.CheckProgress;
+import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -13,7 +14,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Verification.Step;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
-import dev.tidemark.event.FakeClock;
 import dev.tidemark.stream.ArchiveCut;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
