@@ -1,8 +1,10 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.event.StoredFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,9 @@ final class Members {
     private static final long APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;
+
+    /** Pause between two connections to a node that may be paused. Each stays in the queue of its port, which is finite. */
+    private static final long SLEEPER_MS = 2_000;
 
     /** A node learns something from the answer to one heartbeat, and tells it with the next. */
     private static final int LINES_TO_TELL = 2;
@@ -60,6 +65,12 @@ final class Members {
         private boolean missing;
         private long refusedMs = Long.MAX_VALUE;
         private boolean refusedTwice;
+
+        // For a dead node of an older version: the last question to its server, its last connection, and whether it has
+        // refused one.
+        private long askedMs = Long.MIN_VALUE / 2;
+        private long acceptedMs = Long.MIN_VALUE / 2;
+        private boolean ended;
 
         Seen(String text, NodeLine line, @Nullable Seen before) {
             this.text = text;
@@ -215,10 +226,53 @@ final class Members {
         return seen != null && seen.refusedMs != Long.MAX_VALUE;
     }
 
+    /**
+     * The lines of dead nodes that read only older formats, and whose processes may only be paused: their addresses haven't refused a
+     * connection, and no other node has them now.
+     */
+    Map<String, NodeLine> sleepers() {
+        Map<String, NodeLine> sleepers = new TreeMap<>();
+        nodes.forEach((node, seen) -> {
+            boolean isOlder = seen.line.format() < StoredFormat.newest()
+                    && !seen.line.url().isEmpty();
+            if (isOlder
+                    && isDead(node)
+                    && !seen.refusedTwice
+                    && !seen.ended
+                    && present().values().stream().noneMatch(line -> line.url().equals(seen.line.url()))) {
+                sleepers.put(node, seen.line);
+            }
+        });
+        return sleepers;
+    }
+
+    /** The sleepers whose servers should be asked for a connection now. */
+    List<String> sleepersToAsk() {
+        List<String> due = new ArrayList<>();
+        for (String node : sleepers().keySet()) {
+            Seen seen = Objects.requireNonNull(nodes.get(node));
+            if (watchedMs - seen.askedMs >= SLEEPER_MS) {
+                seen.askedMs = watchedMs;
+                due.add(node);
+            }
+        }
+        return due;
+    }
+
+    /** Notes that the server of a sleeper has accepted or refused a connection. */
+    void sleeperAnswered(String node, boolean accepted) {
+        Seen seen = nodes.get(node);
+        if (seen != null) {
+            seen.acceptedMs = accepted ? watchedMs : seen.acceptedMs;
+            seen.ended |= !accepted;
+        }
+    }
+
     /** Nodes that have been dead for so long that nobody needs their lines. */
     List<String> forgotten() {
         return nodes.entrySet().stream()
                 .filter(node -> isDead(node.getKey()) && silentMs(node.getValue()) >= REMOVED_MS)
+                .filter(node -> watchedMs - node.getValue().acceptedMs >= REMOVED_MS)
                 .map(Map.Entry::getKey)
                 .toList();
     }

@@ -59,7 +59,7 @@ public final class Node implements ShardMap {
     private final Options options;
     private final String id;
     private final ClusterTable table;
-    private final Probe probe;
+    private final Probes probes;
     private final EventLoop loop;
     private final Clock clock;
     private final Members members;
@@ -94,10 +94,10 @@ public final class Node implements ShardMap {
         this.id = options.id();
         this.table = table;
         this.host = host;
-        this.probe = probe;
         this.loop = loop;
         this.clock = clock;
         members = new Members(id, options.deadAfterMs());
+        probes = new Probes(members, probe, loop, this::nowMs);
         owners = new Owners(options.shards(), members);
         doubts = new Doubts(members, owners);
         hosted = new HostedShards(host, loop, clock, this::changed, this::publish);
@@ -233,23 +233,9 @@ public final class Node implements ShardMap {
         owners.heard(rows);
         restoreRows(rows);
         decide();
-        for (String node : members.suspects()) {
-            ask(node, members.line(node));
-        }
+        probes.ask(this::decide);
         for (String node : members.forgotten()) {
             table.beat(node, null).onFailure(error -> LOG.debug("The line of {} stays", node, error));
-        }
-    }
-
-    private void ask(String node, @Nullable NodeLine line) {
-        if (line != null) {
-            probe.refuses(line.url())
-                    .onSuccess(refuses -> loop.post(() -> {
-                        if (refuses) {
-                            members.refused(node, nowMs());
-                            decide();
-                        }
-                    }));
         }
     }
 

@@ -14,9 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param here the shards that this node serves
  * @param formats the nodes that aren't dead by their URLs, each with the newest stored format that it reads
  * @param lines for each shard that another node serves, the line of that node
+ * @param sleepers see {@link Members#sleepers}
  */
-record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> formats, Map<Integer, NodeLine> lines) {
-    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of());
+record Picture(
+        List<String> urls,
+        Set<Integer> here,
+        Map<String, Integer> formats,
+        Map<Integer, NodeLine> lines,
+        List<NodeLine> sleepers) {
+    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of(), List.of());
 
     static Picture of(String me, String ownUrl, Set<Integer> here, Owners owners, Members members) {
         String[] urls = new String[owners.count()];
@@ -31,7 +37,12 @@ record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> format
         }
         Map<String, Integer> formats = new HashMap<>();
         members.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
-        return new Picture(List.of(urls), Set.copyOf(here), formats, lines);
+        return new Picture(
+                List.of(urls),
+                Set.copyOf(here),
+                formats,
+                lines,
+                List.copyOf(members.sleepers().values()));
     }
 
     boolean takesCalls(int shard) {
@@ -60,8 +71,9 @@ record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> format
     }
 
     /**
-     * Checks that the cluster may begin to store a format: each living node reads it, and these nodes serve all shards. So a silent node of an
-     * older version stands in the way until its shards are taken over. The format's marks in the tier then keep it from getting one back.
+     * Checks that the cluster may begin to store a format: each living node reads it, and these nodes serve all shards. A silent node of an
+     * older version stands in the way until its shards are taken over and its process seems to be gone. If it was only cut off, the format's
+     * marks in the tier keep it from getting a shard back.
      *
      * @throws Problem a conflict that names the node or the shard to wait for
      */
@@ -74,6 +86,14 @@ record Picture(List<String> urls, Set<Integer> here, Map<String, Integer> format
                         needs + "the node " + url + " reads only format " + reads + "; upgrade or stop that node");
             }
         });
+        for (NodeLine sleeper : sleepers) {
+            if (sleeper.format() < format) {
+                throw new Problem(
+                        Problem.Kind.CONFLICT,
+                        needs + "the node " + sleeper.url() + " reads only format " + sleeper.format()
+                                + ", and may only be paused; end its process, or wait a minute if its machine is gone");
+            }
+        }
         if (urls.isEmpty() || hasUnserved()) {
             throw new Problem(
                     Problem.Kind.CONFLICT,

@@ -13,12 +13,29 @@ public interface Probe {
     /** True if the address refuses a connection; false if it accepts one, or gives no answer. */
     Future<Boolean> refuses(String url);
 
+    /** True if the address accepts a connection, as that of a paused process does; false if it refuses one. Fails if it gives no answer. */
+    default Future<Boolean> accepts(String url) {
+        return refuses(url).map(refuses -> !refuses);
+    }
+
     /** Makes real connections, and closes them at once. */
     static Probe tcp(Vertx vertx) {
         NetClient client = vertx.createNetClient(new NetClientOptions().setConnectTimeout(500));
-        return url -> client.connect(URI.create(url).getPort(), URI.create(url).getHost())
-                .compose(socket -> socket.close().map(false))
-                .recover(error -> Future.succeededFuture(error instanceof ConnectException
-                        && String.valueOf(error.getMessage()).contains("refused")));
+        return new Probe() {
+            @Override
+            public Future<Boolean> refuses(String url) {
+                return accepts(url).map(accepts -> !accepts).otherwise(false);
+            }
+
+            @Override
+            public Future<Boolean> accepts(String url) {
+                return client.connect(URI.create(url).getPort(), URI.create(url).getHost())
+                        .compose(socket -> socket.close().map(true))
+                        .recover(error -> error instanceof ConnectException
+                                        && String.valueOf(error.getMessage()).contains("refused")
+                                ? Future.succeededFuture(false)
+                                : Future.failedFuture(error));
+            }
+        };
     }
 }

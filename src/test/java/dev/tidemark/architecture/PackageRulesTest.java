@@ -144,7 +144,7 @@ class PackageRulesTest {
 
     @ArchTest
     static final ArchRule HTTP =
-            mayUse("http", "edge", "access", "ingest", "read", "retention", "remote", "relay", "spread");
+            mayUse("http", "edge", "access", "stream", "ingest", "read", "retention", "remote", "relay", "spread");
 
     @ArchTest
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");

@@ -349,8 +349,7 @@ class NodeTest {
 
     @Test
     void aNewerFormatWaitsUntilNoOlderNodeCanHaveAShard() {
-        cluster.redis.written =
-                line -> line.contains("//n3 ") ? line.replace(" format=1", "") : line.replace("format=1", "format=2");
+        cluster.redis.written = line -> line.contains("//n3 ") ? line.replaceFirst(" format=\\d+", "") : line;
         start(3);
         Node newer = cluster.nodes.get(0).node;
         newer.requireFormat(1);
@@ -363,7 +362,11 @@ class NodeTest {
         cluster.pass(10_000);
         assertThrows(Problem.class, () -> newer.requireFormat(2), "the silent node may still have its shards");
         cluster.traffic.tierAway = false;
-        cluster.pass(5_000);
+        cluster.pass(90_000);
+        refused = assertThrows(Problem.class, () -> newer.requireFormat(2));
+        assertTrue(refused.getMessage().contains("may only be paused"), refused::getMessage);
+        cluster.nodes.get(2).kill();
+        cluster.pass(3_000);
         newer.requireFormat(2);
     }
 

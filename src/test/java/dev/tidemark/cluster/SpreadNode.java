@@ -242,7 +242,7 @@ final class SpreadNode implements SimulatedNode.Guests {
                     }
                 });
             } catch (ReflectiveOperationException e) {
-                throw new AssertionError(method.getName() + " throws " + e.getCause(), e);
+                throw new IllegalStateException(method.getName() + " throws " + e.getCause(), e);
             }
         }
 

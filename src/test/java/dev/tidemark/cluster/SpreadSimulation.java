@@ -298,7 +298,7 @@ final class SpreadSimulation implements Simulation {
         }
         for (int member = 1; member < SHARDS; member++) {
             StreamRecord own = record(member);
-            boolean agrees = head == null || member >= head.fixed().spread()
+            boolean agrees = (head == null || member >= head.fixed().spread())
                     ? own == null
                     : own != null
                             && own.id().equals(head.id())

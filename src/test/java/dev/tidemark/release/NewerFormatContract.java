@@ -43,6 +43,11 @@ abstract class NewerFormatContract {
     /** The build that must refuse. */
     abstract String jar();
 
+    /** The newest format that it reads. */
+    int format() {
+        return StoredFormat.newest();
+    }
+
     /** A part of the message with which that build refuses a place. */
     abstract String reason(String place);
 
@@ -65,7 +70,7 @@ abstract class NewerFormatContract {
         }
     }
 
-    private void assertRefused(String place, Path kept, String data, Map<String, String> settings, String... words)
+    void assertRefused(String place, Path kept, String data, Map<String, String> settings, String... words)
             throws IOException {
         List<String> before = files(kept);
         try (ServerProcess refusing = ServerProcess.launchJar(jar(), work.resolve(data), settings, words)) {
@@ -187,13 +192,17 @@ abstract class NewerFormatContract {
                 ofNext = next.api().put("a", NEW_SETTING).status() == 200 ? "b" : "a";
                 Api.Answer refused = next.api().put(ofNext, NEW_SETTING);
                 assertEquals(409, refused.status());
-                assertTrue(refused.text().contains("reads only format " + (NEWER - 1)), refused::text);
+                assertTrue(refused.text().contains("reads only format " + format()), refused::text);
                 assertEquals("rescue", late(next, ofNext));
                 assertFalse(isMarked(tier) || isMarked(tier.resolve("shard-0")));
 
                 Signals.send("STOP", old.pid());
+                SOON.until(() -> serves(next, 2));
+                Api.Answer whilePaused = next.api().put(ofNext, NEW_SETTING);
+                assertEquals(409, whilePaused.status());
+                assertTrue(whilePaused.text().contains("may only be paused"), whilePaused::text);
+                forget(redis);
                 SOON.until(() -> next.api().put(ofNext, NEW_SETTING).status() == 200);
-                assertTrue(serves(next, 2));
                 // The record goes to the tier with the next events.
                 assertEquals(201, next.api().append(ofNext, List.of("2")).status());
                 STREAMS.forEach(
@@ -220,6 +229,17 @@ abstract class NewerFormatContract {
                                     .get(0)
                                     .getInteger("data"));
                 }
+            }
+        }
+    }
+
+    /** Removes the lines of older nodes from the table, as the others do when such a node has been out of reach for a minute. */
+    private static void forget(RedisProcess redis) {
+        String table = redis.ask("KEYS", "*:nodes").get(0);
+        List<String> lines = redis.ask("HGETALL", table);
+        for (int i = 0; i < lines.size(); i += 2) {
+            if (!lines.get(i + 1).contains(" format=" + NEWER)) {
+                redis.ask("HDEL", table, lines.get(i));
             }
         }
     }

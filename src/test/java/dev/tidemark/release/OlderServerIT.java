@@ -5,8 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.server.Signals;
+import dev.tidemark.server.TestJvms;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -19,12 +26,40 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     @Override
+    int format() {
+        return 1;
+    }
+
+    @Override
     String reason(String place) {
         return switch (place) {
             case "data" -> "doesn't hold an id";
             case "cluster" -> "belongs to the cluster 'needs-a-newer-version'";
             default -> "format";
         };
+    }
+
+    @Test
+    void noStreamIsSpreadWhileSuchANodeLivesAndNoneJoinsAfterwards() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            Supplier<Set<Integer>> spread = () -> STREAMS.stream()
+                    .map(stream -> present.api().put(stream, "{\"spread\":2}").status())
+                    .collect(Collectors.toSet());
+            // The older node doesn't know the setting.
+            assertEquals(Set.of(400, 409), spread.get());
+            Signals.send("STOP", old.pid());
+            SOON.until(() -> serves(present, 2));
+            assertEquals(Set.of(409), spread.get());
+            old.kill();
+            SOON.until(() -> !spread.get().contains(409));
+            assertEquals(Set.of(200), spread.get());
+            Path tier = work.resolve("mixed");
+            Map<String, String> settings = Release.ofNode(tier, redis.port(), TestJvms.freePort());
+            assertRefused("cluster", tier.resolve("s"), "again", settings, "serve", "--port", "0");
+        }
     }
 
     @Test

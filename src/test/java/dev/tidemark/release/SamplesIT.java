@@ -191,7 +191,7 @@ class SamplesIT {
         assertEquals(true, Release.produce(api, 0).json().getBoolean("duplicate"));
     }
 
-    private static void assertCursorsWork(JsonObject streams, Api api) {
+    static void assertCursorsWork(JsonObject streams, Api api) {
         for (String name : streams.fieldNames()) {
             JsonArray events = streams.getJsonObject(name).getJsonArray("events");
             int last = events.size() - 1;
@@ -230,7 +230,7 @@ class SamplesIT {
     }
 
     /** Objects may have gained fields. All else must be the same. */
-    private static void assertHas(Object before, Object now, String where) {
+    static void assertHas(Object before, Object now, String where) {
         if (before instanceof JsonObject fields && now instanceof JsonObject present) {
             for (String name : fields.fieldNames()) {
                 assertTrue(present.containsKey(name), where + "." + name + " is gone");

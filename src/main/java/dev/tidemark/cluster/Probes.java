@@ -1,0 +1,28 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.runtime.EventLoop;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+
+/** Asks the servers of silent nodes for a connection, and tells the {@link Members}. Owned by the node's event loop. */
+record Probes(Members members, Probe probe, EventLoop loop, LongSupplier nowMs) {
+    /** @param refused is told of each node whose server refuses */
+    void ask(Runnable refused) {
+        for (String node : members.suspects()) {
+            probe.refuses(url(node))
+                    .onSuccess(refuses -> loop.post(() -> {
+                        if (refuses) {
+                            members.refused(node, nowMs.getAsLong());
+                            refused.run();
+                        }
+                    }));
+        }
+        for (String node : members.sleepersToAsk()) {
+            probe.accepts(url(node)).onSuccess(accepts -> loop.post(() -> members.sleeperAnswered(node, accepts)));
+        }
+    }
+
+    private String url(String node) {
+        return Objects.requireNonNull(members.line(node)).url();
+    }
+}
