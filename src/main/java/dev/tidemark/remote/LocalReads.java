@@ -2,6 +2,7 @@ package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -22,6 +23,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -62,7 +64,7 @@ public final class LocalReads implements ShardReads {
     @Override
     public Future<Page> page(StreamId id, ReadRequest request, int eventsMax, long bytesMax, long waitMs) {
         Supplier<Future<Page>> read = () -> state(id)
-                .compose(before -> of(id, stream -> reads.scan(id.name(), request))
+                .compose(before -> of(id, stream -> reads.scan(id.name(), withFloors(stream, request)))
                         .compose(scan ->
                                 request.descending() ? scan.next(eventsMax, bytesMax) : fill(scan, eventsMax, bytesMax))
                         .map(page -> new Page(page, before)));
@@ -78,6 +80,31 @@ public final class LocalReads implements ShardReads {
                     read,
                     page -> isNews(page.page(), request) || page.before().reachable() != reachable);
         });
+    }
+
+    /**
+     * Gives a cursor without floors its position as floors. That stands for the same events, because an event's id is never above its entry
+     * id. Without floors, each poll would go through all arrivals in memory to find the provisional ones.
+     */
+    private static ReadRequest withFloors(LiveStream stream, ReadRequest request) {
+        boolean provisional = request.view() == View.LIVE
+                && !request.descending()
+                && !stream.snapshot().arrivesInOrder();
+        Cursor after = provisional && request.after() != null ? Cursor.parseOrNull(request.after()) : null;
+        if (after == null || !after.floors().isEmpty()) {
+            return request;
+        }
+        Cursor same = new Cursor(
+                after.generation(), after.position(), Collections.nCopies(stream.stripes(), after.position()));
+        return new ReadRequest(
+                same.toString(),
+                request.before(),
+                request.fromMs(),
+                request.toMs(),
+                request.limit(),
+                false,
+                View.LIVE,
+                request.continueOnGap());
     }
 
     /**

@@ -40,9 +40,7 @@ record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
         List<Position> reached = new ArrayList<>(place.floors());
         List<List<Slice>> arrivals = new ArrayList<>();
         for (int s = 0; s < reached.size(); s++) {
-            // The reader has all arrivals up to its position too, because an event's id is never above its entry id.
-            Position had = Position.max(reached.get(s), through);
-            arrivals.add(snapshot.stripes().get(s).arrivedAfter(had, eventsMax, bytesMax));
+            arrivals.add(snapshot.stripes().get(s).arrivedAfter(reached.get(s), eventsMax, bytesMax));
         }
         SliceMerge merge = SliceMerge.rising(arrivals, SliceMerge.Order.ARRIVAL);
         ChunkBuilder given = ChunkBuilder.inGivenOrder(generation, 16, SLAB_AT_FIRST);
@@ -59,7 +57,7 @@ record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
         boolean more = false;
         for (int s = 0; s < reached.size(); s++) {
             StripeSnapshot stripe = snapshot.stripes().get(s);
-            if (stripe.arrivedAfter(Position.max(reached.get(s), through), 1, 1).isEmpty()) {
+            if (stripe.arrivedAfter(reached.get(s), 1, 1).isEmpty()) {
                 reached.set(s, Position.max(reached.get(s), stripe.arrivedThrough()));
             } else {
                 more = true;
