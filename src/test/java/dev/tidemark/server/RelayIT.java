@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.vertx.core.json.JsonObject;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,16 +58,9 @@ class RelayIT {
                             .status());
             assertEquals(
                     201,
-                    HttpClient.newHttpClient()
-                            .send(
-                                    cluster.api()
-                                            .request(Api.stream(SPREAD))
-                                            .header("Content-Type", "application/json")
-                                            .PUT(HttpRequest.BodyPublishers.ofString(
-                                                    "{\"spread\":" + LocalCluster.SHARDS + "}"))
-                                            .build(),
-                                    HttpResponse.BodyHandlers.discarding())
-                            .statusCode());
+                    cluster.api()
+                            .put(SPREAD, "{\"spread\":" + LocalCluster.SHARDS + "}")
+                            .status());
             append(cluster.api());
             NodeProcess owner = cluster.owner(CROWDED);
             Supplier<Api> inTurn = cluster.inTurn(0);
