@@ -416,6 +416,7 @@ final class SpreadSimulation implements Simulation {
         shards.forEach(shard -> release(shard.liveLog));
         cluster.tickMs = 100;
         cluster.settle();
+        cluster.pass(200);
         await(this::disagreement);
         // Appends that still wait get their answers.
         await(() ->

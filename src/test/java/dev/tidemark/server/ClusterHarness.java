@@ -6,10 +6,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /**
  * A cluster under load, to which faults are done. Each stream has a producer and a subscriber, through any nodes. After each fault,
- * subscribers and a new read must have every acknowledged event once and in order. The longest silence of a producer is measured.
+ * subscribers and a new read must have every acknowledged event once and in order. One stream is spread over all nodes. The longest silence of a producer is measured.
  */
 final class ClusterHarness implements AutoCloseable {
     /** Events per second of all producers together. */
@@ -28,6 +29,7 @@ final class ClusterHarness implements AutoCloseable {
     private final Random random;
     private final LocalCluster cluster;
     private final List<ClusterStream> streams = new ArrayList<>();
+    private ClusterSpreadStream spread;
 
     ClusterHarness(Path dir, NodeNetwork network, ClusterRedis redis, long seed) throws IOException {
         this.seed = seed;
@@ -41,6 +43,7 @@ final class ClusterHarness implements AutoCloseable {
         for (int i = 0; i < STREAMS; i++) {
             streams.add(new ClusterStream("flights-" + i, i, cluster, seed, RATE / STREAMS));
         }
+        spread = new ClusterSpreadStream(cluster, seed);
     }
 
     /** Load, fault, repair, comparison. */
@@ -49,18 +52,19 @@ final class ClusterHarness implements AutoCloseable {
         long before = acked();
         NodeProcess node = cluster.owner(streams.get(random.nextInt(STREAMS)).name());
         try (StallMeter meter = new StallMeter()) {
-            streams.forEach(stream -> stream.writer().start());
+            writers().forEach(ProducerWriter::start);
             awaitAppends();
             streams.forEach(stream -> stream.checkMarks(node, ledger));
             long silenceMs = during(() -> inject(fault, node, ledger), ledger);
             streams.forEach(stream -> stream.checkMarks(node, ledger));
             long repairMs = during(() -> repair(fault, node, ledger), ledger);
             streams.forEach(stream -> stream.checkMarks(node, ledger));
-            streams.forEach(stream -> stream.writer().stopSoon());
-            streams.forEach(stream -> stream.writer().stop());
+            writers().forEach(ProducerWriter::stopSoon);
+            writers().forEach(ProducerWriter::stop);
             for (ClusterStream stream : streams) {
-                settle(stream, ledger);
+                settle(stream.name(), () -> stream.settle(ledger), ledger);
             }
+            settle("the spread stream", () -> spread.settle(ledger), ledger);
             boolean stalled = meter.lateMsMax() > STALLED_MS;
             // The repair after a node was added is an ordered stop, which has the same limit.
             long judgedMs = fault == ClusterFault.NODE_ADDED ? Math.max(silenceMs, repairMs) : silenceMs;
@@ -68,16 +72,20 @@ final class ClusterHarness implements AutoCloseable {
         }
     }
 
-    private static void settle(ClusterStream stream, Ledger ledger) throws InterruptedException {
+    private static void settle(String stream, Step comparison, Ledger ledger) throws InterruptedException {
         try {
-            stream.settle(ledger);
-        } catch (AssertionError e) {
-            ledger.other(stream.name() + ": " + e.getMessage());
+            comparison.run();
+        } catch (AssertionError | IOException e) {
+            ledger.other(stream + ": " + e.getMessage());
         }
     }
 
+    private Stream<ProducerWriter> writers() {
+        return Stream.concat(streams.stream().map(ClusterStream::writer), spread.writers().stream());
+    }
+
     private long acked() {
-        return streams.stream().mapToLong(stream -> stream.writer().acked()).sum();
+        return writers().mapToLong(ProducerWriter::acked).sum();
     }
 
     private interface Step {
@@ -92,6 +100,7 @@ final class ClusterHarness implements AutoCloseable {
             ledger.other("the harness can't go on: " + e);
         }
         awaitAppends();
+        spread.markOrder();
         return streams.stream()
                 .mapToLong(stream -> stream.writer().takeSilenceMsMax())
                 .max()
@@ -163,6 +172,9 @@ final class ClusterHarness implements AutoCloseable {
     @Override
     public void close() {
         streams.forEach(ClusterStream::close);
+        if (spread != null) {
+            spread.close();
+        }
         cluster.close();
     }
 }

@@ -42,7 +42,7 @@ final class ClusterStream implements AutoCloseable {
         follower = new ResumingFollower(name, cluster::api, "&heartbeat=1&batch=true", ANSWER_MS_MAX);
     }
 
-    private static InetSocketAddress address(Api node) {
+    static InetSocketAddress address(Api node) {
         URI url = URI.create(node.url());
         return new InetSocketAddress(url.getHost(), url.getPort());
     }
@@ -67,7 +67,7 @@ final class ClusterStream implements AutoCloseable {
 
     /** Compares everything; nobody writes meanwhile. */
     void settle(Ledger ledger) throws InterruptedException {
-        List<Seen> whole = whole();
+        List<Seen> whole = whole(cluster, name, "/events");
         ledger.compare(name, whole, List.of(writer), true);
         Map<String, Integer> places = Ledger.places(whole);
         ledger.stretch("what was read of " + name + " before", before, whole, places);
@@ -75,15 +75,16 @@ final class ClusterStream implements AutoCloseable {
         WatchedStream.followed(ledger, "the subscriber of " + name, follower, whole, true);
     }
 
-    /** The whole stream. While its shard moves, a node may say that it should be asked again. */
-    private List<Seen> whole() throws InterruptedException {
+    /** A complete answer. While a shard moves, a node may say that it should be asked again, or that a spread stream lacks a member. */
+    static List<Seen> whole(LocalCluster cluster, String name, String below) throws InterruptedException {
         long untilNs = System.nanoTime() + READ_MS_MAX * 1_000_000;
         while (true) {
-            Api.Answer answer = cluster.api().ndjson(Api.stream(name) + "/events");
-            if (answer.status() == 200) {
+            Api.Answer answer = cluster.api().ndjson(Api.stream(name) + below);
+            boolean lacksMembers = answer.status() == 200 && answer.text().contains("\"missing_members\"");
+            if (answer.status() == 200 && !lacksMembers) {
                 return Seen.ofLines(answer.text());
             }
-            if (answer.status() != 503 || System.nanoTime() > untilNs) {
+            if ((answer.status() != 503 && !lacksMembers) || System.nanoTime() > untilNs) {
                 throw new AssertionError("the whole of " + name + ": " + answer.status() + " " + answer.text());
             }
             Thread.sleep(50);
