@@ -23,10 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class MemberDirectory {
     private final StreamDirectory streams;
     private final BooleanSupplier taken;
+    private final IdReservation ids;
     private final Clock clock;
 
     /** @param taken true if the shard may have another owner by now */
-    public MemberDirectory(StreamDirectory streams, BooleanSupplier taken, Clock clock) {
+    public MemberDirectory(StreamDirectory streams, BooleanSupplier taken, IdReservation ids, Clock clock) {
+        this.ids = ids;
         this.taken = taken;
         this.streams = streams;
         this.clock = clock;
@@ -143,7 +145,7 @@ public final class MemberDirectory {
     /** A live stream has had all its members. So one that is missing was lost, and may have had events. */
     private Future<Void> create(StreamRecord head, int index) {
         boolean lost = Objects.requireNonNull(head.membership()).isLive();
-        long lostBelowMs = lost ? IdReservation.above(0, clock.wallMs()) : 0;
+        long lostBelowMs = lost ? Math.max(ids.startMs(), IdReservation.above(0, clock.wallMs())) : 0;
         Membership member = new Membership(index, Membership.State.LIVE, lostBelowMs);
         return streams.create(streams.catalog.draftMember(head, member), !lost).mapEmpty();
     }

@@ -317,7 +317,7 @@ public final class Shard {
     public InCluster serve(int number, SpreadPorts cluster, Health health) {
         MemberShard members = MemberShard.start(
                 number,
-                new MemberDirectory(streams, liveLog::isTaken, clock),
+                new MemberDirectory(streams, liveLog::isTaken, ids.ids, clock),
                 reads,
                 this::foldNow,
                 cluster,

@@ -114,7 +114,9 @@ final class FallingRange implements Reads.Scan {
                     .orElse(null);
             if (page != null) {
                 part.events = EventRun.falling(page.events());
-                for (Gap gap : page.gaps()) {
+                for (Gap gap : page.gaps().stream()
+                        .sorted(Comparator.comparing(Gap::to).reversed())
+                        .toList()) {
                     part.gaps.add(gap.of(member));
                 }
                 part.through = page.cursor().position().previous();

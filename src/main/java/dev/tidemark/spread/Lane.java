@@ -7,6 +7,7 @@ import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Seam;
 import dev.tidemark.remote.ShardReads;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 
@@ -40,7 +41,7 @@ final class Lane {
     void take(ShardReads.Page found) {
         ReadPage page = found.page();
         events = EventRun.rising(page.events());
-        gaps.addAll(page.gaps());
+        page.gaps().stream().sorted(Comparator.comparing(Gap::from)).forEach(gaps::add);
         fetched = page.cursor();
         atEnd = page.bounded() && page.complete();
         through = Position.max(through, fetched.position());

@@ -81,7 +81,8 @@ final class RisingMerge {
         Lane lowest = null;
         Position key = Position.MAX;
         for (Lane lane : lanes) {
-            if (!lane.isEmpty() && lane.next().isBefore(key)) {
+            // A gap comes before the first event that it may hide.
+            if (!lane.isEmpty() && lane.next().compareTo(key) < (lane.gapIsNext() ? 1 : 0)) {
                 lowest = lane;
                 key = lane.next();
             }

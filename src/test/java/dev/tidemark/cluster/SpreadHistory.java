@@ -1,10 +1,15 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.Siblings;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /** Everything that writers and readers were told of one generation of a spread stream, and the invariants on it. */
@@ -17,6 +22,11 @@ final class SpreadHistory {
     private final SpreadSimulation world;
     private final List<Ack> acks = new ArrayList<>();
     private final List<Consumer<NavigableSet<Position>>> checks = new ArrayList<>();
+
+    /** The events that Redis has lost, and the members that have lost something. */
+    final NavigableSet<Position> lost = new TreeSet<>();
+
+    final Set<Integer> damaged = new HashSet<>();
 
     /** The highest position that any answer has called final. */
     private Position sealed = Position.ZERO;
@@ -40,6 +50,18 @@ final class SpreadHistory {
         ids.forEach(id -> acks.add(new Ack(id, world.cluster.nowMs())));
     }
 
+    /** True if one of the gaps tells of an event. */
+    static boolean tell(List<Gap> gaps, Position id) {
+        return gaps.stream()
+                .anyMatch(gap ->
+                        gap.member() == EventId.of(id).node() && id.isAfter(gap.from()) && !id.isAfter(gap.to()));
+    }
+
+    void checkAreTrue(List<Gap> gaps) {
+        gaps.forEach(gap -> world.check(
+                damaged.contains(gap.member()), () -> "nothing is lost in the member, but there is " + gap));
+    }
+
     void sealed(Position through) {
         sealed = Position.max(sealed, through);
     }
@@ -60,7 +82,7 @@ final class SpreadHistory {
     }
 
     void end(NavigableSet<Position> stored) {
-        acks.forEach(ack -> world.check(stored.contains(ack.id), () -> "Redis lacks " + ack));
+        acks.forEach(ack -> world.check(stored.contains(ack.id) || lost.contains(ack.id), () -> "Redis lacks " + ack));
         checks.forEach(check -> check.accept(stored));
     }
 }

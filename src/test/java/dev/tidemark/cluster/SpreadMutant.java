@@ -9,6 +9,8 @@ enum SpreadMutant {
     SKIPS_A_DEAD_MEMBER("lacks"),
     /** A reader's cursor loses the floor of one member. */
     CURSOR_WITHOUT_A_FLOOR("twice"),
+    /** A reader isn't told of one member's losses. */
+    DROPS_THE_GAPS_OF_A_MEMBER("wasn't told"),
     /** A hand-over doesn't name the members' frontiers. */
     HANDS_OVER_WITHOUT_FRONTIERS("below a sealed position"),
     /** The head takes a member that doesn't answer for one that has confirmed. */

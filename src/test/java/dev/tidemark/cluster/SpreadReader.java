@@ -3,6 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadPage;
@@ -52,6 +53,8 @@ final class SpreadReader {
     private final SpreadHistory history;
     private final Random random;
     private final Set<Position> got = new HashSet<>();
+    private final Set<Position> excused = new HashSet<>();
+    private final List<Gap> gaps = new ArrayList<>();
 
     /** The reader is owed the events above this position, and those that were acknowledged from this moment on. */
     private Position owedAbove = Position.ZERO;
@@ -149,6 +152,8 @@ final class SpreadReader {
             owedFrom = history.now();
             owedAbove = events.isEmpty() ? Position.MAX : events.get(0).id;
             events.forEach(event -> got.add(event.id));
+            // A tail doesn't name its gaps. It only says that it isn't complete.
+            excused.addAll(history.lost);
             moveTo(behind);
         }
         hangUp();
@@ -172,7 +177,7 @@ final class SpreadReader {
             }
             if (all && page.bounded() && page.complete() && (view == View.LIVE || !world.isWindowed(stream))) {
                 for (Position id : history.acknowledged(0, began)) {
-                    world.check(got.contains(id) || !id.isAfter(owedAbove), () -> "a complete read lacks " + id);
+                    world.check(knows(id) || !id.isAfter(owedAbove), () -> "a complete read lacks " + id);
                 }
                 done = last;
             }
@@ -200,7 +205,11 @@ final class SpreadReader {
 
     /** Takes a page, or only its first events. True if it took all. */
     private boolean take(ReadPage page, View view, boolean whole) {
-        world.check(page.gaps().isEmpty(), () -> "nothing is lost, but there are gaps: " + page.gaps());
+        history.checkAreTrue(page.gaps());
+        gaps.addAll(
+                world.mutant == SpreadMutant.DROPS_THE_GAPS_OF_A_MEMBER
+                        ? page.gaps().stream().filter(gap -> gap.member() != 1).toList()
+                        : page.gaps());
         List<Given> events = Given.all(page.events());
         boolean all = whole || events.isEmpty() || random.nextInt(6) > 0;
         for (Given event : all ? events : events.subList(0, 1 + random.nextInt(events.size()))) {
@@ -228,16 +237,27 @@ final class SpreadReader {
                     .filter(id -> id.isAfter(from) && !id.isAfter(through))
                     .sorted()
                     .toList();
+            history.acknowledged(0, history.now()).stream()
+                    .filter(id -> id.isAfter(from) && !id.isAfter(through))
+                    .forEach(id -> world.check(
+                            knows(id), () -> "a reader at " + through + " lacks " + id + ", and wasn't told: " + gaps));
             history.atTheEnd(stored -> world.check(
-                    List.copyOf(stored.subSet(from, false, through, true)).equals(had),
+                    had.containsAll(stored.subSet(from, false, through, true)),
                     () -> "a reader at " + through + " lacks events: it has " + had + " of "
                             + stored.subSet(from, false, through, true)));
         }
     }
 
+    /** True if the reader has an event, or was told that it is lost. */
+    private boolean knows(Position id) {
+        return got.contains(id) || excused.contains(id) || (history.lost.contains(id) && SpreadHistory.tell(gaps, id));
+    }
+
     void checkHasAll(NavigableSet<Position> stored) {
-        world.check(stored.containsAll(got), () -> "a reader has events that weren't stored");
+        world.check(
+                got.stream().allMatch(id -> stored.contains(id) || history.lost.contains(id)),
+                () -> "a reader has events that weren't stored");
         Stream.concat(stored.tailSet(owedAbove, false).stream(), history.acknowledged(owedFrom, history.now()).stream())
-                .forEach(id -> world.check(got.contains(id), () -> "at the end a reader lacks " + id));
+                .forEach(id -> world.check(knows(id), () -> "at the end a reader lacks " + id));
     }
 }

@@ -101,7 +101,7 @@ final class SpreadServer implements StripeAppender.Connector, RecordStore {
         boolean[] resuming = {node.mutant == SpreadMutant.NEXT_OWNER_DOES_NOT_GO_ON};
         members = MemberShard.start(
                 number,
-                new MemberDirectory(streams, this::isTaken, clock),
+                new MemberDirectory(streams, this::isTaken, ids, clock),
                 ownReads,
                 name -> Future.succeededFuture(Position.ZERO),
                 node.ports(this),

@@ -5,12 +5,12 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Seeds;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
-import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.fold.Simulation;
 import dev.tidemark.livelog.FakeLiveLog;
@@ -39,7 +39,8 @@ import java.util.stream.Stream;
 
 /**
  * Spread streams in a {@link ClusterSimulation}, whose real nodes are killed, paused, cut off, added and sent away. Clients create, change and
- * delete a stream meanwhile, append to its members, and read it in all ways. Redis holds appends and answers back, but loses nothing.
+ * delete a stream meanwhile, append to its members, and read it in all ways. Redis holds appends and answers back. In some runs it loses
+ * an entry or a whole member, together with the owner.
  *
  * <p>Order is final where an answer says so, no event is acknowledged below a sealed position, and a complete answer has every event that was
  * acknowledged before. A change that has succeeded holds in all members, and every other one is finished in the end.
@@ -64,6 +65,7 @@ final class SpreadSimulation implements Simulation {
     private final Random random;
     private final boolean clocksAgree;
     private final boolean changesOften;
+    private final boolean loses;
     private final Map<StreamId, SpreadHistory> histories = new LinkedHashMap<>();
     private final Set<StreamId> windowed = new HashSet<>();
 
@@ -91,6 +93,7 @@ final class SpreadSimulation implements Simulation {
         slowness = 2 + random.nextInt(12);
         clocksAgree = random.nextBoolean();
         changesOften = random.nextInt(3) == 0;
+        loses = random.nextInt(4) == 0;
         cluster.tickMs = 50;
         cluster.onNode = process -> {
             SpreadNode node = new SpreadNode(process, this, clocksAgree ? 0 : random.nextInt(4_000));
@@ -114,7 +117,10 @@ final class SpreadSimulation implements Simulation {
                 cluster.fault();
             }
             if (random.nextInt(30) == 0) {
-                kill();
+                kill(anyNode());
+            }
+            if (loses && random.nextInt(30) == 0) {
+                lose(random.nextInt(SHARDS));
             }
             holdBack(shards.get(random.nextInt(SHARDS)).liveLog);
             if (head() == null || random.nextInt(changesOften ? 6 : 60) == 0) {
@@ -150,8 +156,36 @@ final class SpreadSimulation implements Simulation {
         }
     }
 
-    private void kill() {
-        SpreadNode node = anyNode();
+    /** A member loses an entry before its last one, or everything. */
+    private void lose(int member) {
+        StreamId stream = live();
+        SpreadShard shard = shards.get(Spread.shardOf(NAME, member, SHARDS));
+        SpreadNode owner = owner(member);
+        List<Event> events = stream == null ? List.of() : shard.liveLog.events(new StripeId(stream, 0));
+        boolean isOnlyOwner = nodes.stream()
+                        .filter(node -> node.servers.containsKey(shards.indexOf(shard)))
+                        .count()
+                == 1;
+        if (events.size() < 2 || owner == null || !isOnlyOwner || changing != null) {
+            return;
+        }
+        kill(owner);
+        shard.liveLog.dropConnections();
+        shard.liveLog.forgetLate();
+        boolean all = member > 0 && random.nextBoolean();
+        List<Event> lost = all ? events : List.of(events.get(random.nextInt(events.size() - 1)));
+        if (all) {
+            shard.records.remove(NAME);
+            shard.liveLog.deleteByOthers(new StripeId(stream, 0));
+        } else {
+            shard.liveLog.removeByOthers(new StripeId(stream, 0), lost.get(0).entry());
+        }
+        lost.forEach(event -> history(stream).lost.add(event.id()));
+        history(stream).damaged.add(member);
+        cluster.trace("member " + member + " loses " + (all ? "everything" : lost));
+    }
+
+    private void kill(SpreadNode node) {
         if (node != null) {
             cluster.trace("kill and replace " + node.process.id);
             node.process.kill();
@@ -303,7 +337,7 @@ final class SpreadSimulation implements Simulation {
                     : own != null
                             && own.id().equals(head.id())
                             && own.settings().equals(head.settings())
-                            && own.membership().equals(new Membership(member, Membership.State.LIVE));
+                            && own.membership().index() == member;
             if (!agrees) {
                 return "member " + member + " is " + own + ", and the head " + head;
             }
@@ -359,6 +393,7 @@ final class SpreadSimulation implements Simulation {
     private Future<List<Position>> newest(SpreadNode node, StreamId stream, boolean byTail, View view) {
         int n = 1 + random.nextInt(12);
         int began = history(stream).now();
+        List<Gap> gaps = new ArrayList<>();
         Future<List<SpreadReader.Given>> read = byTail
                 ? node.reads
                         .tail(NAME, n, view, 1 << 20)
@@ -367,22 +402,26 @@ final class SpreadSimulation implements Simulation {
                                 : null)
                 : node.reads
                         .scan(NAME, new ReadRequest(null, null, null, null, n, true, view, false))
-                        .compose(scan -> falling(scan, stream, new ArrayList<>()));
+                        .compose(scan -> falling(scan, stream, new ArrayList<>(), gaps));
         return read.onFailure(refusal -> checkRefusal(stream, refusal))
-                .map(events -> events == null ? null : checkNewest(stream, events, n, view, began));
+                .map(events -> events == null ? null : checkNewest(stream, events, gaps, n, view, began));
     }
 
-    private Future<List<SpreadReader.Given>> falling(Reads.Scan scan, StreamId stream, List<SpreadReader.Given> newer) {
+    private Future<List<SpreadReader.Given>> falling(
+            Reads.Scan scan, StreamId stream, List<SpreadReader.Given> newer, List<Gap> gaps) {
         return scan.next(1 + random.nextInt(8), 1 << 20).compose(page -> {
             newer.addAll(0, SpreadReader.Given.all(page.events()));
             if (!page.complete() || !page.cursor().generation().equals(stream.generation())) {
                 return Future.succeededFuture();
             }
-            return page.end() ? Future.succeededFuture(newer) : falling(scan, stream, newer);
+            history(stream).checkAreTrue(page.gaps());
+            gaps.addAll(page.gaps());
+            return page.end() ? Future.succeededFuture(newer) : falling(scan, stream, newer, gaps);
         });
     }
 
-    private List<Position> checkNewest(StreamId stream, List<SpreadReader.Given> events, int n, View view, int began) {
+    private List<Position> checkNewest(
+            StreamId stream, List<SpreadReader.Given> events, List<Gap> gaps, int n, View view, int began) {
         SpreadHistory history = history(stream);
         List<Position> ids = events.stream().map(SpreadReader.Given::id).toList();
         check(
@@ -397,12 +436,15 @@ final class SpreadSimulation implements Simulation {
         for (Position id :
                 view == View.LIVE || !isWindowed(stream) ? history.acknowledged(0, began) : List.<Position>of()) {
             check(
-                    id.isBefore(oldest) || ids.contains(id),
+                    id.isBefore(oldest)
+                            || ids.contains(id)
+                            || (history.lost.contains(id) && SpreadHistory.tell(gaps, id)),
                     () -> "a complete answer in the view " + view + " lacks " + id + ": " + ids);
         }
         if (!through.isBefore(oldest)) {
             history.atTheEnd(stored -> check(
-                    ids.containsAll(stored.subSet(oldest, true, through, true)) && stored.containsAll(ids),
+                    ids.containsAll(stored.subSet(oldest, true, through, true))
+                            && ids.stream().allMatch(id -> stored.contains(id) || history.lost.contains(id)),
                     () -> "the final part of " + ids + " lacks events of "
                             + stored.subSet(oldest, true, through, true)));
         }
@@ -417,6 +459,8 @@ final class SpreadSimulation implements Simulation {
         cluster.tickMs = 100;
         cluster.settle();
         cluster.pass(200);
+        // A member that is lost is made anew when somebody misses it.
+        var unused = anyNode().reads.tail(NAME, 0, View.LIVE, 1);
         await(this::disagreement);
         // Appends that still wait get their answers.
         await(() ->
@@ -443,8 +487,9 @@ final class SpreadSimulation implements Simulation {
         await(() -> tail.isComplete() ? "" : "a tail has no answer");
         List<Position> all = List.copyOf(stored(stream));
         check(
-                tail.result() != null
-                        && tail.result()
+                tail.result() == null
+                        ? !history(stream).damaged.isEmpty()
+                        : tail.result()
                                 .equals(all.subList(all.size() - tail.result().size(), all.size())),
                 () -> "the tail at rest is " + tail + ", and the stream " + all);
     }
