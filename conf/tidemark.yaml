@@ -160,7 +160,7 @@ page_max_bytes: 16MiB
 # final early, and what claims an earlier time is late. The same happens when memory.max or redis.maxmemory runs short, first in the
 # stripes that hold most. 64KiB to 16GiB.
 acceptance_max_bytes: 64MiB
-# A tail waits so long for a keeper, then answers without it and says so. 10ms to 1m.
+# A tail waits so long for a keeper, or for a member of a spread stream, then answers without it and says so. 10ms to 1m.
 tail_timeout: 5s
 # A sealed event is folded into the archive at the latest after so long. A target, looked at some times a second: the lag is shown. 1ms to 1h.
 # Streams of other programs may take 30 times as long, as long as their Redis still has the events.
@@ -241,6 +241,7 @@ streams:
     # Newest events that a keeper holds in memory for tails. A deeper tail goes on in the live log and the archive.
     tail_capacity: 65536
     # Fixed when the stream is created: number of stripes (1 to 64: keepers that take its writers), and how often a new archive file begins (daily or hourly).
+    # In a cluster, a stream can be created with spread instead of stripes. That has no default.
     stripes: 1
     roll: daily
 

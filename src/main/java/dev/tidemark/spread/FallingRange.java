@@ -95,7 +95,7 @@ final class FallingRange implements Reads.Scan {
         PageSize part =
                 size.among((int) parts.stream().filter(one -> !one.atEnd).count());
         return stream.askAll(
-                        stream.ports.holdMs(),
+                        SpreadPorts.PAGE_MS,
                         member -> parts.get(member).isWanted()
                                 ? stream.page(member, after, parts.get(member).through, part, true, view, 0)
                                 : null)

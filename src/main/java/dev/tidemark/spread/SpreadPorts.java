@@ -23,6 +23,16 @@ import java.util.function.Supplier;
  */
 public record SpreadPorts(
         Shards shards, EventLoop.Current loops, CallerContext callers, Clock clock, long holdMs, long tailTimeoutMs) {
+    /** Longest wait for a page of a range, which a member may have to fetch from the tier. Its call fails sooner if it has no owner. */
+    static final long PAGE_MS = 60_000;
+
+    /** Even members that are there need some time. */
+    private static final long HOLD_MS_MIN = 1_000;
+
+    public SpreadPorts {
+        holdMs = Math.max(holdMs, HOLD_MS_MIN);
+    }
+
     /** The record that has a name in a shard. */
     Future<Optional<StreamRecord>> record(int shard, StreamName name) {
         return shards.at(shard, MemberCalls.class).describe(name).compose(text -> {

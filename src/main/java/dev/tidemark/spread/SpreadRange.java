@@ -140,7 +140,7 @@ final class SpreadRange implements Reads.Scan {
         PageSize part = size.among(
                 (int) merge.lanes.stream().filter(lane -> !lane.atEnd).count());
         return stream.askAll(
-                        stream.ports.holdMs(),
+                        SpreadPorts.PAGE_MS,
                         member -> wanted.contains(merge.lanes.get(member))
                                 ? stream.page(member, merge.lanes.get(member).fetched, through, part, false, view, 0)
                                 : null)
