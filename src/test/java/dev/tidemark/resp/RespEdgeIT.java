@@ -24,6 +24,8 @@ import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +44,8 @@ class RespEdgeIT {
     private final FakeStream events = new FakeStream("orders", 1).withNumbers(10, 10);
     private final FixedStream stream = new FixedStream(events.id, Map.of());
 
+    private volatile boolean hasOtherMembers;
+
     @AfterEach
     void close() throws Exception {
         vertx.close().toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
@@ -59,19 +63,40 @@ class RespEdgeIT {
         return new ReadPage(there, gaps, new Cursor(stream.id().generation(), Position.ZERO), true, true, true);
     }
 
+    /** The gap in a page of its own, and then the events of other members, one in a page. */
+    private List<ReadPage> pagesOfMembers(PositionRange range) {
+        Cursor cursor = new Cursor(stream.id().generation(), Position.ZERO);
+        List<ReadPage> pages = new ArrayList<>();
+        pages.add(new ReadPage(
+                List.of(),
+                GAP.of(1).within(range.after(), range.through()).stream().toList(),
+                cursor,
+                false,
+                false,
+                true));
+        for (int i = 0; i < 10; i++) {
+            Position id = FakeStream.position(i);
+            if (i != 5 && id.isAfter(range.after())) {
+                pages.add(new ReadPage(
+                        Slice.through(Slice.after(events.last(10), id.previous()), id),
+                        List.of(),
+                        cursor,
+                        i == 9,
+                        i == 9,
+                        true));
+            }
+        }
+        return pages;
+    }
+
     private Object answer(String method, Object[] arguments) {
         return switch (method) {
             case "find" -> stream;
             case "list" -> List.of(stream);
             case "scan" -> {
                 PositionRange range = (PositionRange) arguments[1];
-                Reads.Scan scan = new Reads.Scan() {
-
-                    @Override
-                    public Future<ReadPage> next(int eventsMax, long bytesMax) {
-                        return Future.succeededFuture(page(range));
-                    }
-                };
+                Iterator<ReadPage> pages = (hasOtherMembers ? pagesOfMembers(range) : List.of(page(range))).iterator();
+                Reads.Scan scan = (eventsMax, bytesMax) -> Future.succeededFuture(pages.next());
                 yield Future.succeededFuture(scan);
             }
             default -> throw new UnsupportedOperationException(method);
@@ -128,6 +153,18 @@ class RespEdgeIT {
             assertEquals(
                     "-GAP entries are missing behind " + id(3) + "; go on after " + id(5) + "\r\n",
                     client.ask("XRANGE", "orders", "(" + id(3), id(5)));
+        }
+    }
+
+    @Test
+    void theEventsOfOtherMembersWithinAGapComeBeforeItsError() throws Exception {
+        hasOtherMembers = true;
+        try (RespSocket client = connect(100, false)) {
+            assertEquals(List.of(4, 5), numbers(client.ask("XRANGE", "orders", "(" + id(3), "+")));
+            assertEquals(
+                    "-GAP entries are missing behind " + id(5) + "; go on after " + id(6) + "\r\n",
+                    client.ask("XRANGE", "orders", "(" + id(5), "+"));
+            assertEquals(List.of(7, 8, 9, 10), numbers(client.ask("XRANGE", "orders", "(" + id(6), "+")));
         }
     }
 

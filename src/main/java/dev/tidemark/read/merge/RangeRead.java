@@ -2,6 +2,7 @@ package dev.tidemark.read.merge;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -227,6 +228,17 @@ public final class RangeRead implements Reads.Scan {
         boolean end = bounded || limit == 0 || page.end() == MergePage.End.AWAY;
         boolean complete =
                 page.complete() && (!bounded || empty || source.stream().isOurs());
-        return new ReadPage(page.events(), page.gaps(), read.cursor(cursorMax), end, bounded, complete);
+        List<Gap> gaps = page.gaps().isEmpty()
+                ? page.gaps()
+                : page.gaps().stream().filter(this::hasRoom).toList();
+        return new ReadPage(page.events(), gaps, read.cursor(cursorMax), end, bounded, complete);
+    }
+
+    /** False for the rest of a gap that a reader has passed: a cursor can't name the positions behind a millisecond's last id. */
+    private boolean hasRoom(Gap gap) {
+        return source.generation().isAdopted()
+                || gap.events() > 0
+                || gap.from().ms() != gap.to().ms()
+                || gap.from().seq() < EventId.LOW_MASK;
     }
 }

@@ -52,6 +52,9 @@ final class EntryRange {
     private @Nullable Position lastKept;
 
     private @Nullable Position last;
+    /** The gap at which the answer ends; null while there is none. */
+    private @Nullable Gap gap;
+
     private long count;
     private long written;
 
@@ -92,8 +95,11 @@ final class EntryRange {
     private void count(Reads.Scan scan, Promise<EntryRange> counted) {
         answer.on(scan.next(PAGE_EVENTS, answer.pieceBytes()), counted, page -> {
             List<Slice> events = upToGap(page);
-            boolean ends = page.end() || meetsGap(page);
+            boolean ends = page.end() || Slice.count(events) < Slice.count(page.events());
             take(events);
+            if (ends && page.complete() && gap != null && count == 0) {
+                throw refusal(gap);
+            }
             if (count > rules.entriesMax && range.limit() == Long.MAX_VALUE) {
                 throw ErrorReply.error("there are more than " + rules.entriesMax
                         + " entries; use COUNT, and go on after the last id (resp.entries_max)");
@@ -134,25 +140,30 @@ final class EntryRange {
 
     // ---- gaps
 
-    private boolean meetsGap(ReadPage page) {
-        return !rules.passesGaps && !page.gaps().isEmpty();
-    }
-
-    /** The events of a page before its first gap, and those within that gap. A client that goes on behind the gap would miss them. */
+    /**
+     * The events of a page up to the gap that ends first, and those within that gap. A client that goes on behind the gap would miss them. They
+     * may fill many pages, as the other members of a spread stream do.
+     */
     private List<Slice> upToGap(ReadPage page) {
-        if (!meetsGap(page)) {
+        for (Gap next : rules.passesGaps ? List.<Gap>of() : page.gaps()) {
+            if (gap == null
+                    || (range.descending()
+                            ? next.from().isAfter(gap.from())
+                            : next.to().isBefore(gap.to()))) {
+                gap = next;
+            }
+        }
+        if (gap == null) {
             return page.events();
         }
-        Gap gap = page.gaps().get(0);
-        List<Slice> before =
-                range.descending() ? Slice.after(page.events(), gap.from()) : Slice.through(page.events(), gap.to());
-        if (count == 0 && before.isEmpty()) {
-            throw new ErrorReply(
-                    range.descending()
-                            ? "GAP " + missing(gap) + " up to " + gap.to() + "; go on at " + gap.from()
-                            : "GAP " + missing(gap) + " behind " + gap.from() + "; go on after " + gap.to());
-        }
-        return before;
+        return range.descending() ? Slice.after(page.events(), gap.from()) : Slice.through(page.events(), gap.to());
+    }
+
+    private ErrorReply refusal(Gap at) {
+        return new ErrorReply(
+                range.descending()
+                        ? "GAP " + missing(at) + " up to " + at.to() + "; go on at " + at.from()
+                        : "GAP " + missing(at) + " behind " + at.from() + "; go on after " + at.to());
     }
 
     private static String missing(Gap gap) {

@@ -489,6 +489,17 @@ class RangeReadTest {
     }
 
     @Test
+    void aCursorAtTheEndOfAGapIsBehindThatGap() {
+        world.append(10).nextMs(5).append(10).foldAll().trimAll().releaseAll();
+        Gap lost = new Gap(world.position(10), world.position(11).previous(), Gap.Reason.LOST);
+        world.archive.gaps.add(lost);
+        assertEquals(List.of(lost), read(after(world.cursor(10))).gaps());
+        Whole rest = read(after(new Cursor(world.id.generation(), lost.to()).toString()));
+        assertEquals(run(11, 20), rest.ordinals());
+        assertEquals(List.of(), rest.gaps());
+    }
+
+    @Test
     void theGapsOfTheArchiveAreHandedOn() {
         world.append(30).foldAll().trimAll().releaseAll();
         Gap damaged = new Gap(world.position(10), EventId.lastBelow(world.position(13)), Gap.Reason.DAMAGED);
