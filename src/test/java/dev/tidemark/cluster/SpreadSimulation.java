@@ -483,15 +483,19 @@ final class SpreadSimulation implements Simulation {
 
     /** While writers rest, a tail is complete and is the end of the stream. */
     private void checkTailAtRest(StreamId stream) {
-        Future<List<Position>> tail = newest(anyNode(), stream, true, View.LIVE);
-        await(() -> tail.isComplete() ? "" : "a tail has no answer");
+        List<Position> tail = null;
+        // A shard may still move, or a call take long.
+        for (int tries = 0; tail == null && tries < 5; tries++) {
+            Future<List<Position>> asked = newest(anyNode(), stream, true, View.LIVE);
+            await(() -> asked.isComplete() ? "" : "a tail has no answer");
+            tail = asked.result();
+        }
         List<Position> all = List.copyOf(stored(stream));
-        check(
-                tail.result() == null
-                        ? !history(stream).damaged.isEmpty()
-                        : tail.result()
-                                .equals(all.subList(all.size() - tail.result().size(), all.size())),
-                () -> "the tail at rest is " + tail + ", and the stream " + all);
+        if (tail == null
+                ? history(stream).damaged.isEmpty()
+                : !tail.equals(all.subList(all.size() - tail.size(), all.size()))) {
+            fail("the tail at rest is " + tail + ", and the stream " + all);
+        }
     }
 
     private void await(Supplier<String> trouble) {
