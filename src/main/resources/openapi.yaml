@@ -255,7 +255,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Appended'}
         '201':
-          description: The events are stored.
+          description: The events are stored. In a spread stream, the header `Tidemark-Member` names their member, and `Tidemark-Owner` its node.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Appended'}
@@ -924,6 +924,8 @@ components:
         stream: {type: string}
         generation: {$ref: '#/components/schemas/Generation'}
         spread: {type: integer}
+        timeout_ms: {type: integer, description: Without `keys`. Leave out a member that is silent for so long.}
+        bytes_max: {type: integer, description: Without `keys`. The greatest size of a tail. The pairs of one `between` get equal shares of it.}
         members:
           type: array
           items:
@@ -935,6 +937,8 @@ components:
               shard: {type: integer}
               owner: {type: [string, 'null'], description: The address of the member's node; null while it has none.}
               keys: {type: array, items: {$ref: '#/components/schemas/EventId'}, description: Oldest first.}
+              bytes: {type: array, items: {type: integer}, description: The size of each key's event as JSON.}
+              newest: {$ref: '#/components/schemas/EventIdOrNull', description: Its newest event before the keys were read.}
               tail: {$ref: '#/components/schemas/EventIdOrNull', description: The member's place behind its keys.}
               frontier: {$ref: '#/components/schemas/EventIdOrNull', description: The member gets no more events up to here.}
               sealed: {$ref: '#/components/schemas/EventIdOrNull', description: The frontiers of all members have passed this.}
@@ -944,10 +948,12 @@ components:
     MemberEvents:
       description: The events that `between` names, pair by pair. Those of a silent member are left out, and so are the oldest ones of a large answer.
       type: object
-      required: [stream, events]
+      required: [stream, generation, events]
       additionalProperties: false
       properties:
         stream: {type: string}
+        generation: {$ref: '#/components/schemas/Generation'}
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
         events:
           type: array
           items: {$ref: '#/components/schemas/Event'}

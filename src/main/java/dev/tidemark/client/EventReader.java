@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Spliterator;
 import java.util.Spliterators;
@@ -31,6 +32,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
 
     private @Nullable Event next;
     private @Nullable String cursor;
+    private List<Integer> missingMembers = List.of();
     private boolean ended;
     private @Nullable TidemarkException failure;
 
@@ -88,6 +90,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
 
     private void end(JsonFields fields) {
         cursor = fields.text("cursor", cursor == null ? "" : cursor);
+        missingMembers = fields.integers("missing_members");
         if (!fields.isTrue("complete")) {
             throw TidemarkException.of(
                     TidemarkException.INCOMPLETE, "the server could give the range only up to here", true, null);
@@ -113,6 +116,11 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
      */
     public @Nullable String cursor() {
         return cursor;
+    }
+
+    /** The members of a spread stream that didn't answer, once the read has failed as {@code incomplete}. Otherwise empty. */
+    public List<Integer> missingMembers() {
+        return missingMembers;
     }
 
     /**

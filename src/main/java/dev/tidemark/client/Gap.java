@@ -12,13 +12,23 @@ import org.jspecify.annotations.Nullable;
  *     {@link Follow.Slow#SKIP}), {@code damaged} or {@code reset}
  * @param earliest id of the oldest event that still exists; null if the server doesn't name it
  * @param events number of missing events; 0 if the server doesn't know it exactly
+ * @param member the member of a spread stream whose events are missing; {@link #NO_MEMBER} if the gap isn't that of one member
  */
 public record Gap(
         @Nullable String from,
         @Nullable String to,
         String reason,
         @Nullable String earliest,
-        long events) {
+        long events,
+        int member) {
+    /** The {@link #member} of a gap in the whole stream. */
+    public static final int NO_MEMBER = -1;
+
+    /** A gap in the whole stream. */
+    public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest, long events) {
+        this(from, to, reason, earliest, events, NO_MEMBER);
+    }
+
     /** A gap whose size isn't known. */
     public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest) {
         this(from, to, reason, earliest, 0);
@@ -30,7 +40,8 @@ public record Gap(
                 fields.text("to"),
                 fields.text("reason", "unknown"),
                 fields.text("earliest"),
-                fields.number("events", 0));
+                fields.number("events", 0),
+                (int) fields.number("member", NO_MEMBER));
     }
 
     TidemarkException refusedByDefault() {

@@ -44,12 +44,26 @@ final class Http {
     private final AtomicReference<HttpClient> client;
 
     Http(URI base, @Nullable String token, @Nullable HttpClient client) {
+        this(base, token, client == null, new AtomicReference<>(client == null ? fresh() : client));
+    }
+
+    private Http(URI base, @Nullable String token, boolean ownClient, AtomicReference<HttpClient> client) {
         this.base = base;
         lookedUp = hostWithUnderscore(base);
         standIn = lookedUp == null ? base : withHost(base, "localhost");
         this.token = token;
-        ownClient = client == null;
-        this.client = new AtomicReference<>(client == null ? fresh() : client);
+        this.ownClient = ownClient;
+        this.client = client;
+    }
+
+    /** Another node of the same cluster, with the same token and JDK client. */
+    Http at(URI node) {
+        return new Http(node, token, ownClient, client);
+    }
+
+    /** A copy, for this node, of a request that was made for another one. Neither has a path prefix, and the request has no query. */
+    HttpRequest.Builder taken(HttpRequest.Builder request) {
+        return request.copy().uri(URI.create(standIn + request.build().uri().getRawPath()));
     }
 
     private static HttpClient fresh() {
@@ -155,10 +169,15 @@ final class Http {
      * Sends a request whose answer is read as it arrives. Apart from a buffer, no more is taken from the connection than the caller reads.
      */
     InputStream open(HttpRequest.Builder request, Duration headWithin) {
+        return begin(request, headWithin).body();
+    }
+
+    /** The same as {@link #open}, with the answer's head. */
+    HttpResponse<InputStream> begin(HttpRequest.Builder request, Duration headWithin) {
         HttpResponse<InputStream> response =
                 send(request.timeout(headWithin), HttpResponse.BodyHandlers.ofInputStream());
         if (response.statusCode() / 100 == 2) {
-            return response.body();
+            return response;
         }
         try (InputStream body = response.body()) {
             throw TidemarkException.ofAnswer(

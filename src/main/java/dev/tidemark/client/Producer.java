@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * id, its epoch, and a number that rises by one.
  *
  * <p>Any thread may append. Appends run one after the other, and each waits for its acknowledgement. For more throughput, append batches or
- * use several producers.
+ * use several producers. In a spread stream, a producer sends to the node of its member: see {@link TidemarkClient.Builder#direct}.
  *
  * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in
  * doubt</em>, and further appends throw {@link IllegalStateException}. Call {@link #resend} to settle the append, at any time within the 24
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * stored, and the producer goes on as before.
  */
 public final class Producer {
-    private final Http http;
+    private final AppendWay way;
     private final Tries tries;
     private final String stream;
     private final HttpRequest.Builder template;
@@ -33,12 +33,13 @@ public final class Producer {
     private long seq;
     private HttpRequest.@Nullable Builder open;
 
-    Producer(Http http, Tries tries, String stream, String id, long epoch, long seq) {
-        this.http = http;
+    Producer(Nodes nodes, Tries tries, String stream, String id, long epoch, long seq) {
+        this.way = new AppendWay(nodes, stream);
         this.tries = tries;
         this.stream = stream;
         this.id = id;
-        this.template = http.request(Map.of(), "streams", stream, "events").header("Producer-Id", id);
+        this.template =
+                nodes.home.request(Map.of(), "streams", stream, "events").header("Producer-Id", id);
         this.epoch = epoch;
         this.seq = seq;
     }
@@ -137,11 +138,7 @@ public final class Producer {
     private Appended send(HttpRequest.Builder request) {
         boolean wasOpen = open != null;
         try {
-            Appended appended = tries.append(within -> {
-                byte[] answer = http.call(request, within).body();
-                return TidemarkException.understood(
-                        "the server's answer isn't an acknowledgement", () -> Appended.of(answer));
-            });
+            Appended appended = tries.append(within -> way.send(request, within));
             open = null;
             seq++;
             return appended;

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>By default a read throws when events are missing in its range. Use {@link #takingGaps} to continue behind them.
  */
 public final class ReadRange {
+    private static final Pattern COUNT = Pattern.compile("\\d{1,4}|10000");
     private static final ReadRange ALL = new ReadRange("events", Map.of(), null);
 
     private final String below;
@@ -100,6 +102,15 @@ public final class ReadRange {
 
     HttpRequest.Builder request(Http http, String stream) {
         return http.request(query, "streams", stream, below);
+    }
+
+    /** The number of events, if this is a tail in the live view and nothing else; otherwise negative. */
+    int plainTail() {
+        String n = query.getOrDefault("n", "");
+        boolean plain = below.equals("tail")
+                && query.size() == ("live".equals(query.get("view")) ? 2 : 1)
+                && COUNT.matcher(n).matches();
+        return plain ? Integer.parseInt(n) : -1;
     }
 
     void gap(Gap gap) {

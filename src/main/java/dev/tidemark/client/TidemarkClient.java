@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one Tidemark server. Immutable; any thread. Nothing has to be closed: unused connections end by themselves.
+ * A client of one Tidemark server or cluster. Any thread. Nothing has to be closed: unused connections end by themselves.
  *
  * <p>Calls wait on the caller's thread. A failed call is retried while that can help, with growing pauses and jitter, until
  * {@link Builder#deadline}. A call that still fails throws {@link TidemarkException}. Only {@link #subscribe} calls back, on a thread of
@@ -28,10 +28,14 @@ import org.jspecify.annotations.Nullable;
 public final class TidemarkClient {
     private final Http http;
     private final Tries tries;
+    private final Nodes nodes;
+    private final Tails tails;
 
     private TidemarkClient(Builder builder, Time time) {
         http = new Http(builder.base, builder.token, builder.httpClient);
         tries = new Tries(time, builder.deadline, builder.answerWithin, builder.retryIf);
+        nodes = new Nodes(http, time, builder.direct);
+        tails = new Tails(nodes);
     }
 
     /**
@@ -62,6 +66,7 @@ public final class TidemarkClient {
         private Duration deadline = Duration.ofSeconds(30);
         private Duration answerWithin = Duration.ofSeconds(10);
         private Predicate<TidemarkException> retryIf = failed -> true;
+        private boolean direct = true;
 
         private Builder(String url) {
             String message = "'" + UserInfo.hidden(url) + "' isn't a URL such as http://127.0.0.1:8440";
@@ -122,6 +127,19 @@ public final class TidemarkClient {
             return this;
         }
 
+        /**
+         * Decides whether tails and producers of spread streams call the nodes that have the members; by default they do. The server
+         * names these nodes, and they get the token. They are never called if the client's URL has a path, over HTTP if that URL has
+         * HTTPS, or at a loopback address if that URL has none. A producer first checks that the node has its stream, which takes the
+         * right to read.
+         *
+         * <p>If a node can't be reached, the client's own URL does the work, and the node is left alone for 30 s.
+         */
+        public Builder direct(boolean direct) {
+            this.direct = direct;
+            return this;
+        }
+
         private static Duration positive(Duration duration) {
             if (duration.isNegative() || duration.isZero()) {
                 throw new IllegalArgumentException("a duration above 0 is needed");
@@ -168,13 +186,13 @@ public final class TidemarkClient {
         if (epoch < 0 || seq < 0) {
             throw new IllegalArgumentException("epochs and numbers begin at 0");
         }
-        return new Producer(http, tries, stream, id, epoch, seq);
+        return new Producer(nodes, tries, stream, id, epoch, seq);
     }
 
     // ---- reading
 
     /**
-     * The newest events of a stream.
+     * The newest events of a stream. Those of a spread stream come from the nodes that have its members: see {@link Builder#direct}.
      *
      * @param n number of events, 0 to 10,000; if there are fewer, all are returned
      */
@@ -184,20 +202,8 @@ public final class TidemarkClient {
 
     /** The newest events of a stream as {@link #tail(String, int)}, in the given view. */
     public Tail tail(String stream, int n, View view) {
-        HttpRequest.Builder request = ReadRange.all().newest(n).view(view).request(http, stream);
-        return understood(call(request), answer -> {
-            JsonFields fields = JsonFields.of(answer);
-            byte[] events = fields.raw("events");
-            if (events == null) {
-                throw new JsonFields.Malformed("no events in it");
-            }
-            return new Tail(
-                    JsonFields.elements(events).stream()
-                            .map(event -> new Event(JsonFields.of(event), event))
-                            .toList(),
-                    fields.isTrue("complete"),
-                    fields.text("cursor", ""));
-        });
+        ReadRange range = ReadRange.all().newest(n).view(view);
+        return tries.call(within -> tails.tail(stream, range, within));
     }
 
     /**
@@ -208,8 +214,7 @@ public final class TidemarkClient {
      *     names the oldest event left), 416 if the position is ahead of the stream
      */
     public EventReader read(String stream, ReadRange range) {
-        HttpRequest.Builder request = range.request(http, stream).header("Accept", Http.NDJSON);
-        return new EventReader(http, range, tries.call(within -> http.open(request, within)));
+        return new EventReader(http, range, tries.call(within -> tails.lines(stream, range, within)));
     }
 
     /**

@@ -85,7 +85,7 @@ final class Tries {
     }
 
     /** True if a failed call may have had its effect all the same. */
-    private static boolean mayHaveStored(TidemarkException e) {
+    static boolean mayHaveStored(TidemarkException e) {
         if (e.stored() != null) {
             return e.stored() == Stored.UNKNOWN;
         }

@@ -2,11 +2,13 @@ package dev.tidemark.http;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.StreamState;
@@ -27,7 +29,7 @@ public final class MemberRoutes {
     /** A client that can read a tail itself sends this header, and is told the owners in place of the events. */
     private static final String DIRECT = "Tidemark-Direct";
 
-    private static final Pattern NUMBERS = Pattern.compile("\\d{1,2}(,\\d{1,2}){0,63}");
+    private static final Pattern NUMBERS = Pattern.compile("(?>0*\\d{1,2})(,(?>0*\\d{1,2})){0,63}");
     private static final Pattern RUN = Pattern.compile("(\\w{14})-(\\w{14})");
 
     private final Backend backend;
@@ -40,15 +42,26 @@ public final class MemberRoutes {
 
     /** The members that a query names, as far as it can be understood. The route refuses a wrong one. */
     public static List<Integer> namedIn(@Nullable String query) {
-        for (String pair : query == null || query.indexOf('m') < 0 ? new String[0] : query.split("&", -1)) {
-            String value = pair.startsWith(MEMBER + "=")
-                    ? pair.substring(MEMBER.length() + 1).replaceAll("%2[cC]", ",")
+        for (String pair : query == null || (query.indexOf('m') < 0 && query.indexOf('%') < 0)
+                ? new String[0]
+                : query.split("&", -1)) {
+            int equals = pair.indexOf('=');
+            String value = equals > 0 && decoded(pair.substring(0, equals)).equals(MEMBER)
+                    ? decoded(pair.substring(equals + 1))
                     : "";
             if (NUMBERS.matcher(value).matches()) {
                 return numbers(value);
             }
         }
         return List.of();
+    }
+
+    private static String decoded(String text) {
+        try {
+            return RequestTarget.decode(text, "query", true);
+        } catch (Problem theRouteRefusesIt) {
+            return "";
+        }
     }
 
     private static List<Integer> numbers(String list) {
@@ -82,10 +95,12 @@ public final class MemberRoutes {
         Spread spread = spreading == null || !"true".equals(exchange.request.getHeader(DIRECT))
                 ? null
                 : spreading.map().known(name);
-        if (spread == null || spread.windowed()) {
+        if (spreading == null || spread == null || spread.windowed()) {
             return false;
         }
-        exchange.json(200, owners(spread, head(spread)).ascii("}"));
+        JsonOut json = head(spread).ascii(",\"timeout_ms\":").number(new DirectTail(spreading.map()).timeoutMs(spread));
+        json.ascii(",\"bytes_max\":").number(limits.pageBytesMax());
+        exchange.json(200, owners(spread, json).ascii("}"));
         return true;
     }
 
@@ -131,22 +146,31 @@ public final class MemberRoutes {
         JsonOut json = head(spread).ascii(",\"members\":[");
         String separator = "";
         for (Map.Entry<Integer, MemberCalls.Keys> answer : answers.keys().entrySet()) {
-            MemberCalls.Keys keys = answer.getValue();
-            StreamState state = keys.before().own();
-            member(spread, answer.getKey(), json.ascii(separator)).ascii(",\"keys\":[");
-            for (int i = 0; i < keys.ids().size(); i++) {
-                json.ascii(i == 0 ? "" : ",").id(generation, keys.ids().get(i));
-            }
-            json.ascii("],\"tail\":").id(generation, keys.cursor().position());
-            json.ascii(",\"frontier\":").id(generation, state.seam().frontier());
-            json.ascii(",\"sealed\":").id(generation, keys.before().sealed());
-            json.ascii(",\"expired\":").id(generation, state.expired());
-            json.ascii(",\"unsure_through\":")
-                    .id(generation, keys.unsureThrough())
+            keys(generation, answer.getValue(), member(spread, answer.getKey(), json.ascii(separator)))
                     .ascii("}");
             separator = ",";
         }
         return json.ascii("]}");
+    }
+
+    /** Writes a member's keys and state as further fields. */
+    @CanIgnoreReturnValue
+    public static JsonOut keys(Generation generation, MemberCalls.Keys keys, JsonOut json) {
+        StreamState state = keys.before().own();
+        json.ascii(",\"keys\":[");
+        for (int i = 0; i < keys.ids().size(); i++) {
+            json.ascii(i == 0 ? "" : ",").id(generation, keys.ids().get(i));
+        }
+        json.ascii("],\"bytes\":[");
+        for (int i = 0; i < keys.bytes().size(); i++) {
+            json.ascii(i == 0 ? "" : ",").number(keys.bytes().get(i));
+        }
+        json.ascii("],\"newest\":").id(generation, state.seam().tail());
+        json.ascii(",\"tail\":").id(generation, keys.cursor().position());
+        json.ascii(",\"frontier\":").id(generation, state.seam().frontier());
+        json.ascii(",\"sealed\":").id(generation, keys.before().sealed());
+        json.ascii(",\"expired\":").id(generation, state.expired());
+        return json.ascii(",\"unsure_through\":").id(generation, keys.unsureThrough());
     }
 
     // ---- the second phase
@@ -154,13 +178,18 @@ public final class MemberRoutes {
     void between(Exchange exchange, StreamName name, String between) {
         List<DirectTail.Run> runs =
                 Stream.of(between.split(",", -1)).map(MemberRoutes::run).toList();
-        exchange.on(new DirectTail(spreading(name).map()).events(name, runs, limits.pageBytesMax()), events -> {
+        exchange.on(new DirectTail(spreading(name).map()).events(name, runs, limits.pageBytesMax()), found -> {
+            List<Slice> events = found.events();
             long bytes = EventWriter.arrayBytes(events);
             exchange.inTurn(bytes, () -> {
                 JsonOut json = new JsonOut((int) bytes + 512)
                         .ascii("{\"stream\":")
                         .string(name.value())
-                        .ascii(",\"events\":[");
+                        .ascii(",\"generation\":\"" + found.spread().generation() + "\"");
+                if (!found.missing().isEmpty()) {
+                    json.ascii(",\"missing_members\":").value(found.missing());
+                }
+                json.ascii(",\"events\":[");
                 EventWriter.array(events, json);
                 exchange.json(200, json.ascii("]}"));
             });

@@ -28,6 +28,14 @@ public final class DirectTail {
     /** Events of one member, from one id to another; both included. */
     public record Run(Position first, Position last) {}
 
+    /** The second phase's answer, without the events of the members that are missing. */
+    public record Found(Spread spread, List<Slice> events, List<Integer> missing) {}
+
+    /** The time after which a silent member is left out. */
+    public long timeoutMs(Spread spread) {
+        return map.stream(spread).ports.tailTimeoutMs();
+    }
+
     /** The stream of that name; fails unless it is spread. */
     public Future<Spread> find(StreamName name) {
         return of(name, stream -> Future.succeededFuture(stream.spread));
@@ -56,7 +64,7 @@ public final class DirectTail {
      *
      * @param runs at most one for each member
      */
-    public Future<List<Slice>> events(StreamName name, List<Run> runs, long bytesMax) {
+    public Future<Found> events(StreamName name, List<Run> runs, long bytesMax) {
         return of(name, stream -> {
             Map<Integer, Run> byMember = new HashMap<>();
             for (Run run : runs) {
@@ -74,10 +82,17 @@ public final class DirectTail {
                         Run run = byMember.get(member);
                         return run == null ? null : SpreadTail.between(stream, run.first, run.last, share);
                     })
-                    .map(found -> runs.stream()
-                            .flatMap(run -> found.get(EventId.of(run.first).node()).stream())
-                            .flatMap(List::stream)
-                            .toList());
+                    .map(found -> new Found(
+                            stream.spread,
+                            runs.stream()
+                                    .flatMap(run ->
+                                            found.get(EventId.of(run.first).node()).stream())
+                                    .flatMap(List::stream)
+                                    .toList(),
+                            byMember.keySet().stream()
+                                    .filter(member -> found.get(member).isEmpty())
+                                    .sorted()
+                                    .toList()));
         });
     }
 

@@ -6,6 +6,8 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.Gap;
 import dev.tidemark.client.TidemarkException;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Prints events to the output, and gaps as notes. */
@@ -33,17 +35,21 @@ final class EventPrinter {
                 }
             }
         } catch (TidemarkException e) {
-            throw cut(e, range.cursor());
+            throw cut(e, range.cursor(), range.missingMembers());
         } finally {
             terminal.clearProgress();
             terminal.flush();
         }
     }
 
-    private CommandFailure cut(TidemarkException why, @Nullable String cursor) {
+    private CommandFailure cut(TidemarkException why, @Nullable String cursor, List<Integer> missing) {
         if (why.type().equals(TidemarkException.INCOMPLETE)) {
-            return CommandFailure.refused("the answer isn't complete: the server couldn't give everything now ("
-                    + printed + " events, cursor " + (cursor == null ? "none" : cursor) + ")");
+            String lack = missing.isEmpty()
+                    ? "the server couldn't give everything now"
+                    : "no answer from " + (missing.size() == 1 ? "member " : "members ")
+                            + missing.stream().map(String::valueOf).collect(Collectors.joining(", "));
+            return CommandFailure.refused("the answer isn't complete: " + lack + " (" + printed + " events, cursor "
+                    + (cursor == null ? "none" : cursor) + ")");
         }
         Throwable cause = CommandFailure.cause(why);
         String reason = why.status() > 0
@@ -62,8 +68,9 @@ final class EventPrinter {
     void note(Gap gap) {
         String from = gap.from() == null ? "the start" : gap.from();
         String events = gap.events() == 0 ? "events" : gap.events() == 1 ? "1 event" : gap.events() + " events";
-        terminal.note(
-                "gap: " + events + " from " + from + " to " + (gap.to() == null ? "?" : gap.to()) + " can't be given ("
-                        + gap.reason() + ")" + (gap.earliest() == null ? "" : "; the earliest is " + gap.earliest()));
+        String member = gap.member() == Gap.NO_MEMBER ? "" : " of member " + gap.member();
+        terminal.note("gap: " + events + member + " from " + from + " to " + (gap.to() == null ? "?" : gap.to())
+                + " can't be given (" + gap.reason() + ")"
+                + (gap.earliest() == null ? "" : "; the earliest is " + gap.earliest()));
     }
 }

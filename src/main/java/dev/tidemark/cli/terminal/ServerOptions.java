@@ -33,6 +33,12 @@ public final class ServerOptions {
             description = "Token for a server that asks for one; better given as TIDEMARK_TOKEN.")
     private @Nullable String token;
 
+    @Option(
+            names = "--no-direct",
+            scope = ScopeType.INHERIT,
+            description = "Call only this URL, not the nodes that have the members of a spread stream.")
+    private boolean onlyUrl;
+
     /**
      * Talks to the server. No call is retried, because somebody waits for the answer.
      *
@@ -60,7 +66,7 @@ public final class ServerOptions {
     public TidemarkClient.Builder builder() {
         TidemarkClient.Builder builder;
         try {
-            builder = TidemarkClient.builder(url).httpClient(new LeanHttpClient(CONNECT_WITHIN));
+            builder = TidemarkClient.builder(url).direct(!onlyUrl).httpClient(new LeanHttpClient(CONNECT_WITHIN));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
                     "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");

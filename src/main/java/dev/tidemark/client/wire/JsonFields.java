@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,8 @@ public final class JsonFields {
             super(what, null, false, false);
         }
     }
+
+    private static final Pattern NUMBER = Pattern.compile("-?\\d{1,18}");
 
     private final Map<String, byte[]> values = new LinkedHashMap<>();
 
@@ -102,6 +105,21 @@ public final class JsonFields {
         return array(key).stream().map(JsonFields::of).toList();
     }
 
+    /**
+     * The same for an array of whole numbers.
+     *
+     * @throws Malformed if an element is something else
+     */
+    public List<Integer> integers(String key) {
+        try {
+            return array(key).stream()
+                    .map(number -> Integer.valueOf(new String(number, StandardCharsets.US_ASCII)))
+                    .toList();
+        } catch (NumberFormatException e) {
+            throw new Malformed("'" + key + "' isn't a list of whole numbers");
+        }
+    }
+
     /** A member as text: a string is decoded, any other value stays as written. Null if the member is missing or {@code null}. */
     public @Nullable String text(String key) {
         byte[] raw = values.get(key);
@@ -124,7 +142,7 @@ public final class JsonFields {
     /** A member as a whole number of at most 18 digits; {@code absent} if it isn't one. */
     public long number(String key, long absent) {
         String text = text(key);
-        return text == null || !text.matches("-?\\d{1,18}") ? absent : Long.parseLong(text);
+        return text == null || !NUMBER.matcher(text).matches() ? absent : Long.parseLong(text);
     }
 
     /** True if the member is {@code true}. */

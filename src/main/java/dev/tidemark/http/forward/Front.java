@@ -129,6 +129,9 @@ public final class Front {
         if (endsHere) {
             exchange.response.headers().set(ForwardedHeaders.OWNER, options.ownUrl());
             exchange.member = way.member();
+            if (way.member() >= 0) {
+                exchange.response.headers().set(Routing.MEMBER, Integer.toString(way.member()));
+            }
             exchange.detour = new OwnRequest(exchange, stream, way);
             return false;
         }
@@ -245,7 +248,7 @@ public final class Front {
             if (refusal.status() != 503 || !undone || body == null || routing.endsHere(stream, way)) {
                 return false;
             }
-            exchange.response.headers().remove(ForwardedHeaders.OWNER);
+            exchange.response.headers().remove(ForwardedHeaders.OWNER).remove(Routing.MEMBER);
             passOn(exchange, stream, body);
             return true;
         }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * node only guesses whether a stream elsewhere is spread. The shard checks the guess against its record, and corrects it in its answer.
  */
 final class Routing {
-    /** In a forwarded append: the member that was chosen, and among how many, as {@code 2/12}. */
-    private static final String MEMBER = "tidemark-member";
+    /** In a forwarded append: the member that was chosen, and among how many, as {@code 2/12}. In the answer: the member. */
+    static final String MEMBER = "tidemark-member";
 
     /** In an answer to a node: {@link Spread#text} of the stream, or anything else if the node should forget what it knows. */
     private static final String SPREAD = "tidemark-spread";

@@ -1,0 +1,107 @@
+package dev.tidemark.client;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes of a cluster that a client calls besides its own URL. Their addresses come from the server and get the token, so only those
+ * are used that {@link TidemarkClient.Builder#direct} describes. Any thread.
+ */
+final class Nodes {
+    /** Time for which a node that couldn't be used is left alone. */
+    static final long AVOID_NS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final int KNOWN_MAX = 1_000;
+    private static final Pattern ADDRESS =
+            Pattern.compile("(https?)://([\\w.-]{1,253}|\\[[\\p{XDigit}:.]{2,45}])(?::[1-9]\\d{0,4})?");
+    private static final Pattern LOOPBACK =
+            Pattern.compile("(?i)https?://(localhost|127\\.[\\d.]+|0\\.0\\.0\\.0|\\[[0:]+1?])(:\\d+)?");
+    /** Threads for requests that run side by side. On two processors, {@code sendAsync} would start a thread for each. */
+    private static final ExecutorService SENDERS =
+            new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
+                Thread thread = new Thread(task, "tidemark-request");
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    /** The client's own URL. */
+    final Http home;
+
+    final Time time;
+    /** False if the client calls nothing but its own URL. */
+    final boolean enabled;
+
+    private final Map<String, Http> known = new ConcurrentHashMap<>();
+    private final Map<String, Long> avoidedSinceNs = new ConcurrentHashMap<>();
+
+    Nodes(Http home, Time time, boolean direct) {
+        this.home = home;
+        this.time = time;
+        // A path prefix is a proxy's, and the nodes behind a proxy aren't meant to be called.
+        enabled = direct && URI.create(home.toString()).getRawPath().isEmpty();
+    }
+
+    /** The node at an address that the server has named; null if it must not be called, or not now. */
+    @Nullable
+    Http at(String url) {
+        if (url.equals(home.toString())) {
+            return home;
+        }
+        Long sinceNs = avoidedSinceNs.get(url);
+        if (!enabled || (sinceNs != null && time.nowNs() - sinceNs < AVOID_NS)) {
+            return null;
+        }
+        Http node = known.get(url);
+        if (node == null && isAllowed(url)) {
+            node = home.at(URI.create(url));
+            putBounded(known, url, node);
+        }
+        return node;
+    }
+
+    private boolean isAllowed(String url) {
+        Matcher parts = ADDRESS.matcher(url);
+        if (!parts.matches()) {
+            return false;
+        }
+        URI address;
+        try {
+            address = new URI(url);
+        } catch (URISyntaxException e) {
+            return false;
+        }
+        String own = home.toString();
+        return (address.getHost() != null || Http.hostWithUnderscore(address) != null)
+                && address.getPort() <= 0xffff
+                && (parts.group(1).equals("https") || own.startsWith("http:"))
+                && (!LOOPBACK.matcher(url).matches() || LOOPBACK.matcher(own).matches());
+    }
+
+    /** Leaves a node alone for a while. */
+    void avoid(Http node) {
+        putBounded(avoidedSinceNs, node.toString(), time.nowNs());
+    }
+
+    /** Puts an entry into a cache. A full cache begins anew. */
+    static <V> void putBounded(Map<String, V> cache, String key, V value) {
+        if (cache.size() >= KNOWN_MAX && !cache.containsKey(key)) {
+            cache.clear();
+        }
+        cache.put(key, value);
+    }
+
+    /** Runs a request on a daemon thread. */
+    static Future<?> aside(Runnable request) {
+        return SENDERS.submit(request);
+    }
+}

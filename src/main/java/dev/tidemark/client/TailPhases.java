@@ -1,0 +1,264 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.wire.Ids;
+import dev.tidemark.client.wire.JsonFields;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One tail of a spread stream, read from the members' owners: first the keys of all members, then the payloads of the newest N. Each phase
+ * has one request for each owner. Runs on the caller's thread.
+ *
+ * <p>An owner that fails at once ends the attempt, and the server merges. Later that would double the wait, so the same question goes to a
+ * second node. The second node is also asked for the keys of an owner that is silent: only its answer tells an owner that this client can't
+ * reach from one that is paused.
+ */
+final class TailPhases {
+    /** Time after which an owner counts as slow. */
+    private static final long SLOW_MS = 400;
+    /** Time for a phase, if the earlier steps have used up all. */
+    private static final long LATE_MS = 400;
+    /** Time beyond the server's timeout, for the answer of a node that has itself waited for a member. */
+    private static final long GRACE_MS = 100;
+
+    /** Ends an attempt, so that the server is asked to merge. */
+    static final class GivenUp extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        GivenUp() {
+            super(null, null, false, false);
+        }
+    }
+
+    /** A request about some members, and what became of it. */
+    private static final class Question {
+        final Http owner;
+        final List<Integer> members;
+        final Map<String, String> query;
+        final List<Future<?>> sent = new ArrayList<>(2);
+        int failures;
+
+        @Nullable
+        Reply answered;
+
+        Question(Http owner, List<Integer> members, Map<String, String> query) {
+            this.owner = owner;
+            this.members = members;
+            this.query = query;
+        }
+
+        boolean isOpen() {
+            return answered == null && failures < sent.size();
+        }
+    }
+
+    /** The answer of a node; without fields if there is a failure. */
+    private record Reply(
+            Question question,
+            Http node,
+            JsonFields fields,
+            @Nullable TidemarkException failure) {}
+
+    private static final JsonFields NO_FIELDS = JsonFields.of(new byte[] {'{', '}'});
+
+    private final Nodes nodes;
+    private final String stream;
+    private final Map<Http, List<Integer>> owners;
+    private final boolean justTold;
+    private final long slowNs;
+    private final long endNs;
+    private Layout layout;
+
+    /**
+     * @param owners the members of each node
+     * @param beganNs beginning of the try, which may have asked for the layout first
+     * @param within greatest time of the try
+     */
+    TailPhases(
+            Nodes nodes, String stream, Layout layout, Map<Http, List<Integer>> owners, long beganNs, Duration within) {
+        this.nodes = nodes;
+        this.stream = stream;
+        this.layout = layout;
+        this.owners = owners;
+        justTold = layout.toldNs() - beganNs > 0;
+        long timeoutNs = Math.min(ns(layout.timeoutMs() + GRACE_MS), within.toNanos());
+        slowNs = nodes.time.nowNs() + Math.min(ns(SLOW_MS), timeoutNs / 4);
+        endNs = beganNs + timeoutNs;
+    }
+
+    private static long ns(long ms) {
+        return TimeUnit.MILLISECONDS.toNanos(ms);
+    }
+
+    /** The layout with the owners that the answers have named. */
+    Layout layout() {
+        return layout;
+    }
+
+    /** @throws JsonFields.Malformed if an answer hasn't the expected form */
+    Tail read(int n) throws GivenUp {
+        List<Question> questions = new ArrayList<>();
+        owners.forEach((owner, members) -> {
+            Map<String, String> query = new LinkedHashMap<>();
+            query.put("member", members.stream().map(String::valueOf).collect(Collectors.joining(",")));
+            query.put("n", Integer.toString(n));
+            query.put("keys", "true");
+            questions.add(new Question(owner, members, query));
+        });
+        List<Reply> replies = ask(questions, true);
+        if (replies.isEmpty() && questions.stream().noneMatch(Question::isOpen)) {
+            throw new GivenUp();
+        }
+        Map<Integer, JsonFields> keys = new HashMap<>();
+        for (Reply reply : replies) {
+            Map<Integer, JsonFields> members = layout.members(reply.fields);
+            keys.putAll(members);
+            if (!members.isEmpty() && !reply.node.equals(reply.question.owner)) {
+                nodes.avoid(reply.question.owner);
+            }
+        }
+        layout = layout.corrected(keys);
+        return fetch(new TailChoice(layout.generation(), layout.owners().size(), n, layout.bytesMax(), keys), replies);
+    }
+
+    /** Asks for each member's events where its keys came from. */
+    private Tail fetch(TailChoice choice, List<Reply> keys) throws GivenUp {
+        Map<Integer, TailChoice.Run> runs = choice.runs();
+        List<Question> questions = new ArrayList<>();
+        for (Reply reply : keys) {
+            List<Integer> winners =
+                    reply.question.members.stream().filter(runs::containsKey).toList();
+            // A node gives each member of a request the same share of the greatest size.
+            if (winners.stream().map(runs::get).anyMatch(run -> run.bytes() >= layout.bytesMax() / winners.size())) {
+                winners.forEach(member -> questions.add(between(reply.node, List.of(member), runs)));
+            } else if (!winners.isEmpty()) {
+                questions.add(between(reply.node, winners, runs));
+            }
+        }
+        Map<Long, byte[]> payloads = new HashMap<>();
+        Set<Integer> silent = new HashSet<>(runs.keySet());
+        for (Reply reply : ask(questions, false)) {
+            reply.fields.array("events").forEach(event -> payloads.put(EventHead.id(event), event));
+            reply.question.members.forEach(silent::remove);
+            silent.addAll(reply.fields.integers("missing_members"));
+        }
+        return choice.tail(payloads, silent);
+    }
+
+    private static Question between(Http node, List<Integer> members, Map<Integer, TailChoice.Run> runs) {
+        String pairs = members.stream()
+                .map(runs::get)
+                .map(run -> Ids.text(run.first()) + "-" + Ids.text(run.last()))
+                .collect(Collectors.joining(","));
+        return new Question(node, members, Map.of("between", pairs));
+    }
+
+    // ---- one phase
+
+    /**
+     * Asks all questions at once, and returns the answers that come in time.
+     *
+     * @param hedges true to ask a second node if an owner is slow
+     */
+    private List<Reply> ask(List<Question> questions, boolean hedges) throws GivenUp {
+        BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
+        long untilNs = nodes.time.nowNs() + Math.max(ns(LATE_MS), endNs - nodes.time.nowNs());
+        List<Reply> answers = new ArrayList<>();
+        try {
+            questions.forEach(question -> send(question, question.owner, untilNs, replies));
+            boolean beforeHedge = hedges;
+            while (questions.stream().anyMatch(Question::isOpen)) {
+                Reply reply = replies.poll((beforeHedge ? slowNs : untilNs) - nodes.time.nowNs(), TimeUnit.NANOSECONDS);
+                if (reply == null && !beforeHedge) {
+                    break;
+                } else if (reply == null) {
+                    beforeHedge = false;
+                    questions.forEach(question -> sendAgain(question, untilNs, replies));
+                } else if (reply.question.answered == null && reply.failure == null) {
+                    reply.question.answered = reply;
+                    answers.add(reply);
+                } else if (reply.question.answered == null && reply.failure != null) {
+                    failed(reply, reply.failure);
+                    sendAgain(reply.question, untilNs, replies);
+                }
+            }
+            return answers;
+        } catch (InterruptedException e) {
+            throw Http.interrupted(e);
+        } finally {
+            for (Question question : questions) {
+                if (question.answered == null || question.sent.size() > 1) {
+                    question.sent.forEach(request -> request.cancel(true));
+                }
+            }
+        }
+    }
+
+    private void failed(Reply reply, TidemarkException failure) throws GivenUp {
+        reply.question.failures++;
+        if (reply.node.equals(nodes.home)) {
+            if (!failure.retryable()) {
+                throw new GivenUp();
+            }
+            return;
+        }
+        // A refusal usually means that the stream was deleted. If the layout is new, another server has that address.
+        if (failure.retryable() ? failure.status() == 0 : justTold) {
+            nodes.avoid(reply.node);
+        }
+        if (nodes.time.nowNs() - slowNs < 0) {
+            throw new GivenUp();
+        }
+    }
+
+    /** Asks the client's own URL, or another owner if that URL was asked first. */
+    private void sendAgain(Question question, long untilNs, BlockingQueue<Reply> replies) {
+        Http second = question.owner.equals(nodes.home)
+                ? owners.keySet().stream()
+                        .filter(node -> !node.equals(nodes.home))
+                        .findFirst()
+                        .orElse(null)
+                : nodes.home;
+        if (second != null && question.answered == null && question.sent.size() == 1) {
+            send(question, second, untilNs, replies);
+        }
+    }
+
+    private void send(Question question, Http node, long untilNs, BlockingQueue<Reply> replies) {
+        // The phase ends first, so that silence isn't taken for a failure.
+        Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
+        String generation = layout.generation();
+        question.sent.add(Nodes.aside(() -> {
+            try {
+                byte[] body = node.call(node.request(question.query, "streams", stream, "tail"), within)
+                        .body();
+                replies.add(new Reply(question, node, fields(body, generation), null));
+            } catch (TidemarkException e) {
+                replies.add(new Reply(question, node, NO_FIELDS, e));
+            }
+        }));
+    }
+
+    /** Reads an answer, which must be about one generation of a stream. */
+    static JsonFields fields(byte[] answer, String generation) {
+        return TidemarkException.understood("the answer isn't about this stream", () -> {
+            JsonFields fields = JsonFields.of(answer);
+            if (!generation.equals(fields.text("generation"))) {
+                throw new JsonFields.Malformed("another generation");
+            }
+            return fields;
+        });
+    }
+}

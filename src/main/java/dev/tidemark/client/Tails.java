@@ -1,0 +1,147 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.wire.JsonFields;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes single tries of tails. The usual request offers to read directly. For a spread stream the server then names the members' owners in
+ * place of the events, and the client remembers them. If the owners can't be used, the request is sent without the offer. Any thread.
+ */
+final class Tails {
+    private static final String DIRECT = "Tidemark-Direct";
+    private static final String NOT_A_TAIL = "the answer isn't Tidemark's";
+    private static final int LAYOUT_BYTES_MAX = 1 << 20;
+
+    /** The server's answer: the tail, or else the owners. */
+    private record Answer<T>(@Nullable T tail, @Nullable JsonFields owners) {}
+
+    private final Nodes nodes;
+    private final Http home;
+    private final Map<String, Layout> layouts = new ConcurrentHashMap<>();
+
+    Tails(Nodes nodes) {
+        this.nodes = nodes;
+        home = nodes.home;
+    }
+
+    /** The tail as a whole. */
+    Tail tail(String stream, ReadRange range, Duration within) {
+        return read(stream, range, within, tail -> tail, request -> {
+            byte[] body = home.call(request, within).body();
+            return TidemarkException.understood(NOT_A_TAIL, () -> {
+                JsonFields fields = JsonFields.of(body);
+                return fields.has("events") ? new Answer<>(Tail.of(fields), null) : new Answer<Tail>(null, fields);
+            });
+        });
+    }
+
+    /** Any range as lines. Only a plain tail is read directly. */
+    InputStream lines(String stream, ReadRange range, Duration within) {
+        return read(stream, range, within, Tails::asLines, request -> {
+            HttpResponse<InputStream> answer = home.begin(request.header("Accept", Http.NDJSON), within);
+            if (answer.request().headers().firstValue(DIRECT).isEmpty()
+                    || !answer.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
+                return new Answer<>(answer.body(), null);
+            }
+            try (InputStream in = answer.body()) {
+                byte[] body = in.readNBytes(LAYOUT_BYTES_MAX);
+                return new Answer<>(null, TidemarkException.understood(NOT_A_TAIL, () -> JsonFields.of(body)));
+            } catch (IOException e) {
+                throw home.lost(e);
+            }
+        });
+    }
+
+    private <T> T read(
+            String stream,
+            ReadRange range,
+            Duration within,
+            Function<Tail, T> form,
+            Function<HttpRequest.Builder, Answer<T>> ask) {
+        int n = nodes.enabled ? range.plainTail() : -1;
+        if (n >= 0) {
+            long beganNs = nodes.time.nowNs();
+            Layout layout = layouts.get(stream);
+            if (layout == null) {
+                Answer<T> answer = ask.apply(range.request(home, stream).header(DIRECT, "true"));
+                JsonFields owners = answer.owners;
+                if (owners == null) {
+                    return tailOf(answer);
+                }
+                layout = TidemarkException.understood(NOT_A_TAIL, () -> Layout.of(owners, nodes.time.nowNs()));
+                Nodes.putBounded(layouts, stream, layout);
+            }
+            Tail tail = direct(stream, layout, n, beganNs, within);
+            if (tail != null) {
+                return form.apply(tail);
+            }
+        }
+        return tailOf(ask.apply(range.request(home, stream)));
+    }
+
+    private static <T> T tailOf(Answer<T> answer) {
+        T tail = answer.tail;
+        if (tail == null) {
+            throw TidemarkException.of(TidemarkException.NOT_UNDERSTOOD, NOT_A_TAIL + ": no events in it", false, null);
+        }
+        return tail;
+    }
+
+    /** The tail from the members' owners; null if the server must merge. */
+    private @Nullable Tail direct(String stream, Layout layout, int n, long beganNs, Duration within) {
+        Map<Http, List<Integer>> owners = new LinkedHashMap<>();
+        for (int member = 0; member < layout.owners().size(); member++) {
+            String url = layout.owners().get(member);
+            Http node = url.isEmpty() ? home : nodes.at(url);
+            if (node == null) {
+                if (beganNs - layout.toldNs() >= Nodes.AVOID_NS) {
+                    layouts.remove(stream);
+                }
+                return null;
+            }
+            owners.computeIfAbsent(node, first -> new ArrayList<>()).add(member);
+        }
+        TailPhases phases = new TailPhases(nodes, stream, layout, owners, beganNs, within);
+        try {
+            Tail tail = phases.read(n);
+            layouts.replace(stream, layout, phases.layout());
+            return tail;
+        } catch (TailPhases.GivenUp | JsonFields.Malformed e) {
+            layouts.remove(stream);
+            return null;
+        }
+    }
+
+    /** Writes a tail as the server would, with each event on one line. */
+    private static InputStream asLines(Tail tail) {
+        ByteArrayOutputStream lines = new ByteArrayOutputStream();
+        for (Event event : tail.events()) {
+            byte[] json = event.json();
+            for (int i = 0; i < json.length; i++) {
+                if (json[i] == '\n' || json[i] == '\r') {
+                    json[i] = ' ';
+                }
+            }
+            lines.writeBytes(json);
+            lines.write('\n');
+        }
+        String end = "{\"type\":\"end\",\"cursor\":\"" + tail.cursor() + "\",\"complete\":" + tail.complete()
+                + ",\"missing_members\":" + tail.missingMembers() + "}\n";
+        lines.writeBytes(end.getBytes(StandardCharsets.UTF_8));
+        return new ByteArrayInputStream(lines.toByteArray());
+    }
+}
