@@ -50,7 +50,13 @@ public final class Http implements AutoCloseable {
 
     /** The bytes of a request, to be sent as often as wanted. */
     public static byte[] request(String method, String path, String type, byte[] body) {
+        return request(method, path, List.of(), type, body);
+    }
+
+    /** @param headers further ones, each as its line */
+    public static byte[] request(String method, String path, List<String> headers, String type, byte[] body) {
         String head = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\n"
+                + (headers.isEmpty() ? "" : String.join("\r\n", headers) + "\r\n")
                 + (body.length == 0 ? "" : "Content-Type: " + type + "\r\nContent-Length: " + body.length + "\r\n")
                 + "\r\n";
         ByteArrayOutputStream request = new ByteArrayOutputStream();

@@ -84,6 +84,7 @@ record CompareOptions(
               --rounds 3             everything is measured so often; figures are medians
               --seconds 5            length of a measurement
               --warm-up 3            seconds before it counts
+              --quick                only to try a run: --rounds 1 --seconds 1 --warm-up 1
               --jobs LIST            of %s
               --peers LIST           of %s
               --fsync LIST           of always, everysec, no: appendfsync of Tidemark's Redis and of Redis; default always,everysec
@@ -100,18 +101,25 @@ record CompareOptions(
               --archive              fold rate, a sustained run of --sustained 300 seconds, reads of an archive of --events 10000000
               --builds               CPU time, rate and latency of --jar beside those of an older build, --old FILE, in turns; --rounds 3 are six pairs
               --access               CPU time of servers without access control, with tokens and with TLS, in turns
-              --cluster              CPU time of three nodes beside that of a single server, and the delay of forwarded requests, in turns
+              --cluster              three nodes: CPU time beside three single servers, spread streams, forwarding and relays, in turns; --seconds is 2
               --growth               cost by number of streams (--stream-counts 1,100,10000), size of the archive (up to --events) and number of subscribers
             """.formatted(Job.words(), String.join(",", PEERS));
 
     /** @throws IllegalArgumentException saying what is wrong with the options */
     static CompareOptions parse(String... arguments) {
         Map<String, String> values = new LinkedHashMap<>(DEFAULTS);
+        if (List.of(arguments).contains("--cluster")) {
+            values.put("seconds", "2"); // because that run has many turns
+        }
         boolean write = false;
         String part = ResultsFile.COMPARISON;
         for (int i = 0; i < arguments.length; i++) {
             if (arguments[i].equals("--write")) {
                 write = true;
+                continue;
+            }
+            if (arguments[i].equals("--quick")) {
+                values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1"));
                 continue;
             }
             if (ResultsFile.PARTS.stream().map("--"::concat).anyMatch(arguments[i]::equals)) {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 
 /** Several connections, most often to one server; a part of them shares them with the whole. Each is for one thread at a time. */
 record HttpConnections(List<Http> all) implements AutoCloseable {
@@ -50,14 +49,6 @@ record HttpConnections(List<Http> all) implements AutoCloseable {
             });
         }
         return senders;
-    }
-
-    /** One sender that takes a random connection for each request, and insists on the status. */
-    OpenLoop.Sender randomSender(int status, byte[] request) {
-        return startNs -> {
-            Http http = all.get(ThreadLocalRandom.current().nextInt(all.size()));
-            Http.Answer unused = http.expect(status, request);
-        };
     }
 
     @Override

@@ -4,105 +4,128 @@ import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.Throughput;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Servers with the Redis that they share: single ones, or the nodes of a cluster. Any thread. */
+/**
+ * Three servers on a Redis Cluster, with a directory as object storage: single ones, or the nodes of a cluster. All settings that cost
+ * something are the same for both. Any thread.
+ */
 public final class Deployment implements AutoCloseable {
+    public static final int SERVERS = 3;
+
     /** The default of {@code cluster.shards}. */
-    private static final int SHARDS = 12;
+    public static final int SHARDS = 12;
 
     private static final long SPREAD_SECONDS_MAX = 60;
     private static final long POLL_MS = 200;
+    private static final int NAMES_MAX = 200;
+    private static final Pattern MEMBER_OWNER = Pattern.compile("\"owner\":\"[^\"]*:(\\d+)\"");
 
+    private final RedisCluster redis;
     private final List<Tidemark> servers = new CopyOnWriteArrayList<>();
-    private final Deque<RedisServer> redis = new ArrayDeque<>();
 
-    private Deployment() {}
+    /** Each node's port for other nodes, by its port for clients. */
+    private final Map<Integer, Integer> nodePorts = new ConcurrentHashMap<>();
 
-    /**
-     * Servers with a Redis that has a replica, and with a directory as object storage. All settings that cost something are the same for one
-     * server and for several.
-     *
-     * @param fsync {@code appendfsync} of Redis and its replica
-     * @param joined true for the nodes of a cluster, false for single servers that know nothing of each other
-     */
-    public static Deployment replicated(Tidemark.Start start, String fsync, int count, boolean joined)
+    private Deployment(RedisCluster redis) {
+        this.redis = redis;
+    }
+
+    /** Single servers that know nothing of each other, each with its keys on another primary. */
+    public static Deployment singles(Tidemark.Start start, RedisCluster redis)
             throws IOException, InterruptedException {
-        Deployment deployment = new Deployment();
-        try {
-            RedisServer primary = RedisServer.start(start.jar(), start.parent(), fsync, "repl-diskless-sync-delay 0");
-            deployment.redis.push(primary);
-            deployment.redis.push(
-                    RedisServer.start(start.jar(), start.parent(), fsync, "replicaof 127.0.0.1 " + primary.port()));
-
-            Tidemark.Start common = start.with(Map.of(
-                    "TIDEMARK_REDIS_URL",
-                    "redis://127.0.0.1:" + primary.port(),
-                    "TIDEMARK_REDIS_REPLICAS",
-                    "1",
-                    "TIDEMARK_TIER_REQUIRED",
-                    "true"));
-            if (joined) {
-                deployment.startNodes(withTier(common), count);
-            } else {
-                for (int i = 0; i < count; i++) {
-                    deployment.servers.add(
-                            Tidemark.start(withTier(common).with(Map.of("TIDEMARK_REDIS_PREFIX", "server" + i))));
-                }
+        Deployment singles = new Deployment(redis);
+        return singles.started(number -> {
+            int suffix = 0;
+            while (redis.primaryOf("server" + suffix) != number) {
+                suffix++;
             }
-            return deployment;
+            singles.servers.add(Tidemark.start(singles.withStores(start, "server" + suffix)));
+        });
+    }
+
+    /** @param name of the cluster, and the prefix of its keys */
+    public static Deployment cluster(Tidemark.Start start, RedisCluster redis, String name)
+            throws IOException, InterruptedException {
+        Deployment cluster = new Deployment(redis);
+        Tidemark.Start common = cluster.withStores(start, name)
+                .with(Map.of(
+                        "TIDEMARK_CLUSTER_NAME",
+                        name,
+                        "TIDEMARK_CLUSTER_SECRET",
+                        UUID.randomUUID().toString()));
+        return cluster.started(number -> {
+            int nodePort = ServerProcess.lowFreePort();
+            Tidemark node = Tidemark.start(common.with(Map.of(
+                    "TIDEMARK_CLUSTER_NODE", "node-" + number, "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + nodePort)));
+            cluster.servers.add(node);
+            cluster.nodePorts.put(node.port(), nodePort);
+        });
+    }
+
+    private Tidemark.Start withStores(Tidemark.Start start, String prefix) throws IOException {
+        Path tier = ServerProcess.newDirectory(start.parent(), "tier");
+        return start.with(Map.of(
+                "TIDEMARK_REDIS_URL",
+                redis.url(),
+                "TIDEMARK_REDIS_PREFIX",
+                prefix,
+                "TIDEMARK_REDIS_REPLICAS",
+                "1",
+                "TIDEMARK_TIER_URL",
+                tier.toUri().toString(),
+                "TIDEMARK_TIER_REQUIRED",
+                "true"));
+    }
+
+    private Deployment started(Throughput.Task<Integer> startOne) throws IOException, InterruptedException {
+        try {
+            Throughput.onThreads(IntStream.range(0, SERVERS).boxed().toList(), startOne);
+            for (int port : nodePorts.keySet()) {
+                awaitShards(port);
+            }
+            return this;
         } catch (IOException | InterruptedException | RuntimeException e) {
-            deployment.close();
+            close();
             throw e;
         }
     }
 
-    private static Tidemark.Start withTier(Tidemark.Start start) throws IOException {
-        Path tier = ServerProcess.newDirectory(start.parent(), "tier");
-        return start.with(Map.of("TIDEMARK_TIER_URL", tier.toUri().toString()));
-    }
-
-    private void startNodes(Tidemark.Start common, int count) throws IOException, InterruptedException {
-        String secret = UUID.randomUUID().toString();
-        List<Integer> numbers = IntStream.range(0, count).boxed().toList();
-        Throughput.onThreads(numbers, number -> {
-            Tidemark.Start start = common.with(Map.of(
-                    "TIDEMARK_CLUSTER_NAME",
-                    "loadtest",
-                    "TIDEMARK_CLUSTER_NODE",
-                    "node-" + number,
-                    "TIDEMARK_CLUSTER_LISTEN",
-                    "127.0.0.1:" + ServerProcess.lowFreePort(),
-                    "TIDEMARK_CLUSTER_SECRET",
-                    secret));
-            servers.add(Tidemark.start(start));
-        });
-        for (int port : ports()) {
-            awaitShards(port, SHARDS / count);
+    /** Waits until a node has its share of the shards: they move while the nodes start. */
+    private static void awaitShards(int port) throws IOException, InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SPREAD_SECONDS_MAX);
+        while (metric(port, "tidemark_cluster_shards") != SHARDS / SERVERS) {
+            if (System.nanoTime() - end > 0) {
+                throw new IOException("the shards weren't spread over the nodes within " + SPREAD_SECONDS_MAX + " s");
+            }
+            Thread.sleep(POLL_MS);
         }
     }
 
-    /** Waits until a node has its share of the shards: they move while the nodes start. */
-    private static void awaitShards(int port, int wanted) throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SPREAD_SECONDS_MAX);
+    private static long metric(int port, String name) throws IOException {
+        Matcher line = Pattern.compile("\n" + name + " (\\S+)\n")
+                .matcher(get(port, "/metrics").text());
+        if (!line.find()) {
+            throw new IOException("the server has no metric " + name);
+        }
+        return (long) Double.parseDouble(line.group(1));
+    }
+
+    private static Http.Answer get(int port, String path) throws IOException {
         try (Http http = new Http(port)) {
-            while (!http.expect(200, Http.get("/metrics"))
-                    .text()
-                    .contains("\ntidemark_cluster_shards " + wanted + "\n")) {
-                if (System.nanoTime() - end > 0) {
-                    throw new IOException(
-                            "the shards weren't spread over the nodes within " + SPREAD_SECONDS_MAX + " s");
-                }
-                Thread.sleep(POLL_MS);
-            }
+            return http.expect(200, Http.get(path));
         }
     }
 
@@ -111,42 +134,94 @@ public final class Deployment implements AutoCloseable {
         return servers.stream().map(Tidemark::port).toList();
     }
 
-    /** Port of the server that has a stream. */
-    public int ownerPort(String stream) throws IOException {
-        int any = ports().get(0);
-        try (Http http = new Http(any)) {
-            String owner = http.expect(200, Http.get("/v1/streams/" + stream + "/tail?n=1"))
-                    .header("Tidemark-Owner");
-            return owner.isEmpty() ? any : URI.create(owner).getPort();
-        }
-    }
-
-    /** Port of a node that forwards what is for the owner at the given port. */
+    /** Port of a node that forwards what is for the owner at the given port. Each node forwards for one other. */
     public int forwardingPort(int ownerPort) {
-        return ports().stream().filter(port -> port != ownerPort).findFirst().orElseThrow();
+        return ports().get((ports().indexOf(ownerPort) + 1) % SERVERS);
     }
 
-    /** CPU time that the servers have used since their start, in seconds, without that of Redis. */
-    public double cpuSeconds() throws IOException {
-        double seconds = 0;
-        for (Tidemark server : servers) {
-            seconds += ProcessFigures.cpuSeconds(server.pid());
+    // ---- streams
+
+    /**
+     * Makes an ordinary stream that belongs to the server at a port, by trying names there. Other nodes forward nothing for this.
+     *
+     * @param settings a JSON object
+     * @return the stream's name, which begins with {@code prefix}
+     */
+    public String createAt(int port, String prefix, String settings) throws IOException {
+        byte[] body = settings.getBytes(StandardCharsets.UTF_8);
+        try (Http http = new Http(port)) {
+            for (int i = 0; i < NAMES_MAX; i++) {
+                String path = "/v1/streams/" + prefix + "-" + i;
+                if (ownerPort(http.expect(201, Http.request("PUT", path, "application/json", body)), port) == port) {
+                    return prefix + "-" + i;
+                }
+                Http.Answer unused = http.send(Http.request("DELETE", path, "", new byte[0]));
+            }
         }
-        return seconds;
+        throw new IOException("none of " + NAMES_MAX + " streams belongs to the node at port " + port);
     }
 
-    /** The part of {@link #cpuSeconds} in which the JVMs have compiled. */
-    public double compilerSeconds() throws IOException {
-        double seconds = 0;
-        for (Tidemark server : servers) {
-            seconds += ProcessFigures.compilerSeconds(server.pid());
+    /** Port of the owner that an answer names. A single server names none, and is the owner. */
+    public static int ownerPort(Http.Answer answer, int askedPort) {
+        String owner = answer.header("Tidemark-Owner");
+        return owner.isEmpty() ? askedPort : URI.create(owner).getPort();
+    }
+
+    /** Makes a spread stream whose members keep 1,000 live events each, and gives the ports of their owners. */
+    public List<Integer> createSpread(String stream, int members) throws IOException {
+        servers.get(0).putStream(stream, "{\"spread\":" + members + ",\"live_max_events\":" + 1_000 * members + "}");
+        String description = get(ports().get(0), "/v1/streams/" + stream).text();
+        List<Integer> owners = MEMBER_OWNER
+                .matcher(description)
+                .results()
+                .map(owner -> Integer.valueOf(owner.group(1)))
+                .toList();
+        if (owners.size() != members) {
+            throw new IOException("not every member has an owner: " + description);
         }
-        return seconds;
+        return owners;
+    }
+
+    // ---- figures
+
+    /** Seconds since the start. The servers stand in the order of {@link #ports}. */
+    public CpuUse cpuSeconds() throws IOException {
+        CpuUse use = new CpuUse(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        for (Tidemark server : servers) {
+            use.servers().add(ProcessFigures.cpuSeconds(server.pid()));
+            use.compilers().add(ProcessFigures.compilerSeconds(server.pid()));
+        }
+        for (long pid : redis.pids()) {
+            use.primaries().add(ProcessFigures.cpuSeconds(pid));
+        }
+        return use;
+    }
+
+    /** Events that the nodes have got in answers to their calls of each other. */
+    public long linkPayloads() throws IOException {
+        long payloads = 0;
+        for (int port : ports()) {
+            payloads += metric(port, "tidemark_link_payloads_total");
+        }
+        return payloads;
+    }
+
+    /** Counts the connections that one node has opened to another. Both are named by their ports for clients. */
+    public long connections(int fromPort, int toPort) throws IOException {
+        return ProcessFigures.connections(server(fromPort).pid(), Objects.requireNonNull(nodePorts.get(toPort)));
+    }
+
+    /** Ends a server with SIGKILL. */
+    public void kill(int port) {
+        ProcessHandle.of(server(port).pid()).ifPresent(ProcessHandle::destroyForcibly);
+    }
+
+    private Tidemark server(int port) {
+        return servers.get(ports().indexOf(port));
     }
 
     @Override
     public void close() {
-        servers.forEach(Tidemark::close);
-        redis.forEach(RedisServer::close);
+        servers.parallelStream().forEach(Tidemark::close);
     }
 }

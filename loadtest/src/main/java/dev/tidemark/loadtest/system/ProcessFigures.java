@@ -3,7 +3,10 @@ package dev.tidemark.loadtest.system;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -48,6 +51,32 @@ public final class ProcessFigures {
                 List.of(stat.substring(stat.lastIndexOf(')') + 1).trim().split(" ", -1));
         long ticks = Long.parseLong(fields.get(USER_TICKS)) + Long.parseLong(fields.get(SYSTEM_TICKS));
         return (double) ticks / TICKS_PER_SECOND;
+    }
+
+    /** Counts the established TCP connections of a process to a port. */
+    static long connections(long pid, int port) throws IOException {
+        Path process = Path.of("/proc", String.valueOf(pid));
+        Set<String> open = new HashSet<>();
+        try (Stream<Path> descriptors = Files.list(process.resolve("fd"))) {
+            for (Path descriptor : descriptors.toList()) {
+                try {
+                    open.add(Files.readSymbolicLink(descriptor).toString());
+                } catch (IOException closed) {
+                    // The file has just been closed.
+                }
+            }
+        }
+        String remote = String.format(Locale.ROOT, ":%04X", port);
+        long count = 0;
+        for (Path table : List.of(process.resolve("net/tcp"), process.resolve("net/tcp6"))) {
+            for (String line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+                // The third field is the remote address, the fourth the state, and the tenth the socket's inode.
+                String[] fields = line.trim().split(" +", -1);
+                boolean established = fields[2].endsWith(remote) && fields[3].equals("01");
+                count += established && open.contains("socket:[" + fields[9] + "]") ? 1 : 0;
+            }
+        }
+        return count;
     }
 
     /** Memory that a process has resident, pages of mapped files among it, in MiB. */

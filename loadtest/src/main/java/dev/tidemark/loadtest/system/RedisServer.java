@@ -107,6 +107,10 @@ public final class RedisServer implements AutoCloseable {
         return port;
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     /** The last lines of what it printed. */
     public String logEnd() throws IOException {
         return process.logEnd();

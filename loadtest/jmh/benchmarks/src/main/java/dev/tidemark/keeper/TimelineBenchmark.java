@@ -11,6 +11,9 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.stripe.Mint;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.ChunkLog;
+import dev.tidemark.stream.ChunkView;
+import dev.tidemark.stream.SliceMerge;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -35,21 +38,20 @@ public class TimelineBenchmark {
     private final Clock clock = Clock.system();
     private final Mint mint = new Mint(0);
     private final byte[] payload = Payloads.event(1);
-    private final Timeline timeline = new Timeline(
+    private final ChunkLog timeline = new ChunkLog(
             new StripeId(new StreamId(new StreamName("benchmark"), new Generation(4711)), 0),
-            clock,
-            Position.ZERO,
+            SliceMerge.Order.ID,
             Position.ZERO,
             0);
     private Position watermark = Position.ZERO;
     private long ordinal;
 
     /**
-     * The events of an append go to the slab, what is folded and surplus goes, and readers get a new snapshot. Making the events is
+     * The events of an append go to the slab, what is folded and surplus goes, and readers get a new view. Making the events is
      * part of it: see {@link MintBenchmark#events}.
      */
     @Benchmark
-    public TimelineSnapshot store() {
+    public ChunkView store() {
         for (int i = 0; i < batch; i++) {
             Position id = mint.next(clock.wallMs());
             timeline.add(new Event(id, id, ++ordinal, Event.NO_TIME, false, ContentType.JSON, null, payload), settings);
@@ -57,7 +59,8 @@ public class TimelineBenchmark {
                 watermark = id;
             }
         }
-        timeline.release(watermark, settings.tailCapacity());
-        return timeline.snapshot(timeline.tail());
+        long unused = timeline.release((oldest, freed) ->
+                !oldest.last().isAfter(watermark) && timeline.count() - oldest.count() >= settings.tailCapacity());
+        return timeline.view();
     }
 }

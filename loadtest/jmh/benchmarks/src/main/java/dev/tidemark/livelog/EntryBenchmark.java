@@ -30,6 +30,7 @@ import org.openjdk.jmh.annotations.State;
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class EntryBenchmark {
     private static final byte[] KEY = "tidemark:{benchmark/0000001234}:live:0".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SHA1 = "0".repeat(40).getBytes(StandardCharsets.US_ASCII);
 
     @Param({"1", "500"})
     int batch;
@@ -52,7 +53,7 @@ public class EntryBenchmark {
             request = Request.cmd(Command.XADD).arg(KEY).arg("NOMKSTREAM");
             EntryCodec.addEntry(events.get(0), request);
         } else {
-            request = Scripts.append(KEY, events);
+            request = Scripts.append(SHA1, KEY, events);
         }
         return ((RequestImpl) request).encode();
     }

@@ -1,4 +1,4 @@
-package dev.tidemark.http;
+package dev.tidemark.http.follow;
 
 import dev.tidemark.benchmark.Payloads;
 import dev.tidemark.event.ContentType;
@@ -8,8 +8,6 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.http.follow.FollowFigures;
-import dev.tidemark.http.follow.SharedEncoding;
 import dev.tidemark.http.json.EventIterator;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
