@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
@@ -7,6 +8,7 @@ import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,11 @@ import org.jspecify.annotations.Nullable;
  * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
  */
 public final class ClusterFormat implements FormatMarks.Places {
+    /** Shards move one by one after a node has joined. So many looks may pass until one finds all of them served. */
+    private static final int LOOKS_MAX = 100;
+
+    private static final long LOOK_NS = 50_000_000;
+
     private final String tierUrl;
     private final Path scratch;
     private volatile @Nullable Node node;
@@ -36,7 +43,7 @@ public final class ClusterFormat implements FormatMarks.Places {
             return;
         }
         Node own = Objects.requireNonNull(node);
-        own.requireFormat(format);
+        awaitOwners(own, format);
         for (int shard = 0; shard < own.shards(); shard++) {
             FormatMark.write(
                     StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard)))
@@ -45,5 +52,20 @@ public final class ClusterFormat implements FormatMarks.Places {
                     scratch);
         }
         FormatMark.write(tier, format, scratch);
+    }
+
+    /** Blocks. */
+    private static void awaitOwners(Node own, int format) {
+        for (int looks = 1; ; looks++) {
+            try {
+                own.requireFormat(format);
+                return;
+            } catch (Problem refused) {
+                if (!refused.kind().retryable() || looks == LOOKS_MAX) {
+                    throw refused;
+                }
+                LockSupport.parkNanos(LOOK_NS);
+            }
+        }
     }
 }

@@ -75,7 +75,7 @@ record Picture(
      * older version stands in the way until its shards are taken over and its process seems to be gone. If it was only cut off, the format's
      * marks in the tier keep it from getting a shard back.
      *
-     * @throws Problem a conflict that names the node or the shard to wait for
+     * @throws Problem a conflict that names the node, or unavailable while a shard has no owner
      */
     void requireFormat(int format) {
         String needs = "this needs format " + format + " of stored data, but ";
@@ -95,8 +95,8 @@ record Picture(
             }
         }
         if (urls.isEmpty() || hasUnserved()) {
-            throw new Problem(
-                    Problem.Kind.CONFLICT,
+            throw Problem.unavailable(
+                    Problem.Stored.NO,
                     needs + "a shard has no living owner, and an older node may still have it; try again shortly");
         }
     }

@@ -191,7 +191,7 @@ final class StreamWriter {
      * The cursor behind the events of a request, which must not hide events of others. If places aren't final on arrival, the cursor's
      * position is one that the frontier had passed for certain when the last event arrived: the end of the millisecond before, less the
      * acceptance window. In the request's own stripe, everything up to the last event counts as given; in other stripes nothing more.
-     * The same holds for the members of a spread stream, as far as their clocks agree.
+     * The same holds for the members of a spread stream.
      */
     private static Cursor cursorBehind(LiveStream stream, int stripe, Appends.Appended appended) {
         Generation generation = stream.id().generation();
@@ -205,7 +205,7 @@ final class StreamWriter {
         int parts = member == null ? stream.stripes() : stream.settings().spread();
         List<Position> floors = new ArrayList<>(Collections.nCopies(parts, Position.ZERO));
         floors.set(member == null ? stripe : member.index(), entry);
-        return new Cursor(generation, Position.min(through, stream.snapshot().frontier()), floors);
+        return new Cursor(generation, Position.min(through, stream.finalThrough()), floors);
     }
 
     private static AppendResult result(

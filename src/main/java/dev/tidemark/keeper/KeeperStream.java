@@ -132,6 +132,11 @@ public final class KeeperStream implements LiveStream {
         return siblings == null ? Position.ZERO : siblings.reached();
     }
 
+    @Override
+    public Position finalThrough() {
+        return siblings == null ? frontier() : siblings.sealed();
+    }
+
     /** The node in the ids that a stripe mints. A member has one stripe, and uses its own number. */
     public int node(int stripe) {
         Membership member = membership();

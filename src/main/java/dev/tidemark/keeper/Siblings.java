@@ -18,6 +18,7 @@ public final class Siblings {
     public static final long SLOWNESS = 16;
 
     private final AtomicReference<Position> reached = new AtomicReference<>(Position.ZERO);
+    private final AtomicReference<Position> sealed = new AtomicReference<>(Position.ZERO);
     private final AtomicLong caughtUpMs = new AtomicLong();
 
     /** Time of the member's first id in this process; known once the member is open. */
@@ -43,6 +44,15 @@ public final class Siblings {
 
     void reach(Position newest) {
         Position unused = reached.accumulateAndGet(newest, Position::max);
+    }
+
+    /** A position that the frontiers of all members have passed. */
+    public Position sealed() {
+        return Objects.requireNonNull(sealed.get());
+    }
+
+    public void sealed(Position passed) {
+        Position unused = sealed.accumulateAndGet(passed, Position::max);
     }
 
     /** The time at which the clock catches up with the stream's ids; in the past if they aren't ahead. */

@@ -69,7 +69,7 @@ public final class MemberNews {
     void heard(KeeperStream stream, MemberCalls.News news) {
         Member member = of(stream);
         member.siblings.follow(news.caughtUpMs());
-        Position unused = member.sealed.accumulateAndGet(news.sealed(), Position::max);
+        member.siblings.sealed(news.sealed());
         directory.reach(stream, news.newest());
     }
 
@@ -79,8 +79,7 @@ public final class MemberNews {
         if (member.hasNews()) {
             member.announceSoon();
         }
-        return new MemberCalls.MemberState(
-                own, Objects.requireNonNull(member.sealed.get()), member.siblings.caughtUpMs());
+        return new MemberCalls.MemberState(own, member.siblings.sealed(), member.siblings.caughtUpMs());
     }
 
     private final class Member {
@@ -88,9 +87,6 @@ public final class MemberNews {
         private final Siblings siblings;
         private final SpreadStream all;
         private final int index;
-
-        /** A position that the frontiers of all members have passed. */
-        private final AtomicReference<Position> sealed = new AtomicReference<>(Position.ZERO);
 
         /** The last attempt to align; null before the first one, and after one that failed. */
         private final AtomicReference<@Nullable Future<Void>> alignment = new AtomicReference<>();
@@ -131,6 +127,7 @@ public final class MemberNews {
          */
         private Future<Void> align(Standing standing) {
             siblings.follow(standing.caughtUpMs());
+            siblings.sealed(standing.frontier());
             Position lowest = standing.without(member -> member == index).lowestFrontier();
             Position passed = Position.max(standing.newest(), lowest.equals(Position.MAX) ? Position.ZERO : lowest);
             long firstMs = Math.max(siblings.firstIdMs(), passed.ms() + 1);

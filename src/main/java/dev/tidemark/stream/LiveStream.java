@@ -111,6 +111,11 @@ public interface LiveStream {
         return ArchiveCut.NONE;
     }
 
+    /** The position up to which order is known to be final. For a member, that of its whole stream. */
+    default Position finalThrough() {
+        return snapshot().frontier();
+    }
+
     /** The answer to an append to an adopted stream. */
     default Problem readOnly() {
         Adoption from = adoption();

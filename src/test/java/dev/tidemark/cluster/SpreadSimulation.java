@@ -365,6 +365,8 @@ final class SpreadSimulation implements Simulation {
         server.append(stream, events).onSuccess(appended -> {
             cluster.trace("member " + member + " on " + owner.process.id + " acknowledges " + appended.ids());
             history(stream.id()).acknowledged(appended.ids(), sentMs, clocksAgree && !hasWindow && !server.wasBlind);
+            // The cursor of the append names this position.
+            history(stream.id()).sealed(stream.finalThrough());
         });
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
@@ -217,6 +218,17 @@ class SpreadIT {
         }
         assertTrue(members.size() > 1);
         assertEquals(12, node(0).events("/v1/streams/produced/events").size());
+
+        Cursor behind =
+                Cursor.parseOrNull(produce(node(0), "produced", "a", 2).json().getString("cursor"));
+        for (int member = 0; member < 4; member++) {
+            String frontier = node(0).get("/v1/streams/produced/seam?member=" + member)
+                    .json()
+                    .getString("frontier");
+            Position passed =
+                    frontier == null ? Position.ZERO : EventId.parse(frontier).position();
+            assertFalse(behind.position().isAfter(passed), "the cursor would skip a later event of member " + member);
+        }
     }
 
     private static void assertRefused(int status, String words, Api.Answer answer) {
@@ -302,6 +314,8 @@ class SpreadIT {
         Filled filled = Filled.with(node(0), "counted", SHARDS, 60);
         for (int n : List.of(0, 1, 10, 60)) {
             Api node = node(n);
+            // A node that doesn't know the stream yet lets the head's node merge.
+            assertEquals(200, node.get("/v1/streams/counted/tail?n=0").status());
             int before = figure(node, "link_payloads_total");
             List<String> tail = ids(node.get("/v1/streams/counted/tail?n=" + n).json());
             assertEquals(filled.ids().subList(60 - n, 60), tail);

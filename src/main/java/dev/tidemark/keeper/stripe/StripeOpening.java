@@ -323,7 +323,7 @@ public final class StripeOpening {
         if (archived.open().stream().anyMatch(open -> !known.missing(open).isEmpty())) {
             missingThrough = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
         } else if (last != null && hasHole(known, archived.lastOrdinal(), lastOrdinal)) {
-            missingThrough = Position.max(archived.watermark(), last.entry());
+            missingThrough = Position.max(archived.watermark(), EventId.lastBelow(last.entry()));
         }
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
         noteMissing();
