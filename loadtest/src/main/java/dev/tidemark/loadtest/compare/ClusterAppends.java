@@ -112,13 +112,13 @@ final class ClusterAppends {
                     InTurns.measure(
                             many ? options.rounds() : fewerRounds,
                             many ? targets : targets.subList(0, 4),
-                            target -> singleAppends(target, perSecond, seconds)));
+                            target -> told(target, singleAppends(target, perSecond, seconds))));
         }
         for (Target target : List.of(singles, spread)) {
             CpuUse unused = batches(target, BATCH_WARM_UPS * warmUp);
         }
-        InTurns<Target, CpuUse> batches =
-                InTurns.measure(fewerRounds, List.of(singles, control, spread), target -> batches(target, seconds));
+        InTurns<Target, CpuUse> batches = InTurns.measure(
+                fewerRounds, List.of(singles, control, spread), target -> told(target, batches(target, seconds)));
         rows(
                 String.format(
                         Locale.ROOT,
@@ -181,7 +181,7 @@ final class ClusterAppends {
             }
             CpuUse before = target.deployment.cpuSeconds();
             long events = send(senders, perSecond, seconds);
-            return told(target, target.deployment.cpuSeconds().microsSince(before, events));
+            return target.deployment.cpuSeconds().microsSince(before, events);
         }
     }
 
@@ -196,7 +196,7 @@ final class ClusterAppends {
             CpuUse before = target.deployment.cpuSeconds();
             long events = send(senders, BATCHES_PER_SECOND, seconds) * Producers.BATCH;
             upload(target);
-            return told(target, target.deployment.cpuSeconds().microsSince(before, events));
+            return target.deployment.cpuSeconds().microsSince(before, events);
         }
     }
 
