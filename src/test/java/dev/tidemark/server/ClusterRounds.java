@@ -63,6 +63,7 @@ final class ClusterRounds {
                 ledger.disordered(),
                 ledger.watermarksBack(),
                 round.remark());
+        ledger.details().forEach(System.out::println);
         ledger.details().forEach(detail -> details.add("round " + rounds.size() + ": " + detail));
     }
 

@@ -11,7 +11,6 @@ import java.net.URI;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * A WebSocket by Vert.x's client. The JDK's own (17) isn't of use here: it sometimes loses bytes that the server sends right behind the
@@ -34,6 +33,11 @@ final class VertxWebSocket implements AutoCloseable {
 
     private final ClientWebSocket socket;
 
+    // Guarded by this. A connection that was given up may still be made, and must not talk to the listener of the next
+    // one.
+    private boolean givenUp;
+    private boolean heard;
+
     /** Is told on one thread, one call after the other. */
     interface Listener {
         void message(String text);
@@ -44,15 +48,28 @@ final class VertxWebSocket implements AutoCloseable {
 
     private VertxWebSocket(Listener listener, int silenceMsMax) {
         socket = CLIENTS.computeIfAbsent(silenceMsMax, VertxWebSocket::client).webSocket();
-        socket.textMessageHandler(listener::message);
+        socket.textMessageHandler(text -> tell(() -> listener.message(text)));
         socket.exceptionHandler(failure -> {
             // the connection is closed then, which is told
         });
         socket.closeHandler(v -> {
             Short code = socket.closeStatusCode();
             String reason = socket.closeReason();
-            listener.closed(code == null ? BROKEN : code, reason == null ? "" : reason);
+            tell(() -> listener.closed(code == null ? BROKEN : code, reason == null ? "" : reason));
         });
+    }
+
+    private synchronized void tell(Runnable call) {
+        if (!givenUp) {
+            heard = true;
+            call.run();
+        }
+    }
+
+    /** False if the listener has been told something already. The connection then counts as made, and its end is told too. */
+    private synchronized boolean giveUp() {
+        givenUp = !heard;
+        return givenUp;
     }
 
     private static WebSocketClient client(int silenceMsMax) {
@@ -102,9 +119,10 @@ final class VertxWebSocket implements AutoCloseable {
                             .setAllowOriginHeader(false))
                     .await(CONNECT_SECONDS, TimeUnit.SECONDS);
             return opened;
-        } catch (TimeoutException e) {
-            throw new IOException(e);
         } catch (Exception e) { // await throws what failed, whatever it is
+            if (!opened.giveUp()) {
+                return opened;
+            }
             throw new IOException(e);
         }
     }
