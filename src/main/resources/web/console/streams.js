@@ -39,7 +39,7 @@ export class StreamsScreen {
     const query = new URLSearchParams({ seam: true, limit: PAGE, ...(filter && { contains: filter }), ...(from && { after: from }) });
     const page = await json(`v1/streams?${query}`);
     if (filter === this.filter && from === this.from) {
-      page.streams.forEach(stream => this.#rates.note(stream.stream, stream.appended));
+      page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
       this.#page = page;
     }
   }
@@ -85,7 +85,7 @@ export class StreamsScreen {
     const there = link({ stream: stream.stream });
     const pick = ms => go(link({ stream: stream.stream, from: Math.round(ms) }));
     return html`<tr role="row">
-      <th role="rowheader"><a href=${there} title=${stream.stream}>${stream.stream}</a>${stream.adopted ? adopted(stream.adopted) : nothing}</th>
+      <th role="rowheader"><a href=${there} title=${stream.stream}>${stream.stream}</a>${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}</th>
       ${
         stream.unavailable
           ? html`<td role="cell" class="sea trouble" colspan="4">${stream.unavailable}</td>`
@@ -136,6 +136,11 @@ export class StreamsScreen {
       ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}
     </form>`;
   }
+}
+
+/** @param {{spread: number, missing_members?: number[]}} stream */
+function spread({ spread: members, missing_members: missing }) {
+  return html`<small>${members} members${missing ? `, ${missing.length} without an answer` : ''}</small>`;
 }
 
 /** A stream that other programs write: from where, and what a trim waits for. */
