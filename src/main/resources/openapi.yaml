@@ -312,7 +312,7 @@ paths:
           schema: {type: string, minLength: 1}
         - name: before
           in: query
-          description: End before this cursor or event id. To end before a provisional event, use its id.
+          description: End before this cursor or event id. The cursor of a provisional event may give later events too; its id is exact.
           schema: {type: string, minLength: 1}
         - name: from
           in: query

@@ -42,6 +42,7 @@ final class Http {
     private final @Nullable String token;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
+    private final LightGet light = new LightGet();
 
     Http(URI base, @Nullable String token, @Nullable HttpClient client) {
         this(base, token, client == null, new AtomicReference<>(client == null ? fresh() : client));
@@ -163,6 +164,20 @@ final class Http {
             throw TidemarkException.ofAnswer(response.statusCode(), retryAfterMs(response.headers()), response.body());
         }
         return response;
+    }
+
+    /** The body of a GET, as {@link #call} gives it. Can't be interrupted, unless the user has supplied the JDK client. */
+    byte[] fetch(HttpRequest.Builder request, Duration within) {
+        LightGet.Answer answer;
+        try {
+            answer = ownClient ? light.tryToSend(addressed(request), within) : null;
+        } catch (IOException e) {
+            throw lost(e);
+        }
+        if (answer != null && answer.status() / 100 != 2) {
+            throw TidemarkException.ofAnswer(answer.status(), 0, answer.body());
+        }
+        return answer == null ? call(request, within).body() : answer.body();
     }
 
     /**

@@ -133,6 +133,7 @@ final class TailChoice {
         Event[] events = new Event[found.size()];
         for (int i = events.length - 1; i >= 0; i--) {
             Key key = found.get(i);
+            Arrays.setAll(floors, member -> Math.min(floors[member], key.id));
             String cursor =
                     key.id > position ? Ids.cursor(generation, position, floors) : Ids.cursor(generation, key.id);
             events[i] = EventHead.rewritten(payloads.getOrDefault(key.id, new byte[0]), cursor, key.id > frontier);

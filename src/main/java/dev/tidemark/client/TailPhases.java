@@ -242,8 +242,7 @@ final class TailPhases {
         String generation = layout.generation();
         question.sent.add(Nodes.aside(() -> {
             try {
-                byte[] body = node.call(node.request(question.query, "streams", stream, "tail"), within)
-                        .body();
+                byte[] body = node.fetch(node.request(question.query, "streams", stream, "tail"), within);
                 replies.add(new Reply(question, node, fields(body, generation), null));
             } catch (TidemarkException e) {
                 replies.add(new Reply(question, node, NO_FIELDS, e));

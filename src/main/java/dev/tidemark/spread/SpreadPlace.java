@@ -75,6 +75,11 @@ final class SpreadPlace {
         entries[member] = Position.min(entries[member], entry.previous());
     }
 
+    /** Lowers the floors to an event of a tail. A reader who pages back from its cursor then ends just before it. */
+    void endAt(Position id) {
+        Arrays.setAll(ids, member -> Position.min(ids[member], id));
+    }
+
     /** The reader's cursor in one member. */
     Cursor in(int member) {
         Position through = Position.max(position, ids[member]);

@@ -237,6 +237,7 @@ final class SpreadTail {
         Cursor[] cursors = new Cursor[events.size()];
         for (int i = events.size() - 1; i >= 0; i--) {
             Slice event = events.get(i);
+            place.endAt(event.first());
             cursors[i] = event.first().isAfter(place.position())
                     ? place.cursor()
                     : new Cursor(spread.generation(), event.first());

@@ -153,6 +153,14 @@ class SpreadIT {
     @Test
     void everyNodeGivesOneOrderInBothDirections() {
         List<String> ids = Filled.with(node(0), "order", SHARDS, 30).ids();
+        // The newest events are probably still provisional.
+        String cursor = objects(node(0).get("/v1/streams/order/tail?n=3").json(), "events")
+                .get(0)
+                .getString("cursor");
+        assertEquals(
+                List.of(ids.get(26), ids.get(25)),
+                ids(node(1).get("/v1/streams/order/events?order=desc&limit=2&before=" + cursor)
+                        .json()));
         assertEquals(ids, paged("order", "asc", "after"));
         assertEquals(ids.stream().sorted(Comparator.reverseOrder()).toList(), paged("order", "desc", "before"));
         for (int n = 0; n < 3; n++) {

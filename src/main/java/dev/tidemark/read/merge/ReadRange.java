@@ -35,8 +35,10 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
             throw Problem.badParameter("limit", "limit is " + request.limit() + "; allowed is 0 and above");
         }
         Cursor cursor = parse("after", request.after(), generation);
-        Cursor end = parse("before", request.before(), generation);
-        if (cursor != null && end != null && cursor.position().isAfter(end.position())) {
+        Cursor before = parse("before", request.before(), generation);
+        // A provisional event lies above its cursor's position, and at or below one of the floors.
+        Position end = before == null ? null : before.floors().stream().reduce(before.position(), Position::max);
+        if (cursor != null && end != null && cursor.position().isAfter(end)) {
             throw Problem.badParameter("before", "the range is inverted: 'before' lies below 'after'");
         }
         Long fromMs = request.fromMs();
@@ -46,8 +48,7 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
         }
         Position time = fromMs == null ? null : Position.before(fromMs);
         Position through = Position.min(
-                end == null ? Position.MAX : end.position().previous(),
-                toMs == null ? Position.MAX : Position.before(toMs));
+                end == null ? Position.MAX : end.previous(), toMs == null ? Position.MAX : Position.before(toMs));
         if (cursor != null && (time == null || !cursor.position().isBefore(time))) {
             return new ReadRange(ReaderPlace.at(cursor), through, Start.CURSOR);
         }
