@@ -159,13 +159,19 @@ final class S3Store implements ObjectStore {
 
     private boolean copiedInside(StoreUrl from, Stored object, String name) throws IOException {
         try {
-            var unused = call(
-                    "copy to " + name,
-                    client -> client.copyObject(copy -> copy.sourceBucket(from.bucket())
-                            .sourceKey(from.prefix() + object.name())
-                            .destinationBucket(url.bucket())
-                            .destinationKey(url.prefix() + name)));
-            return true;
+            var result = call(
+                            "copy to " + name,
+                            client -> client.copyObject(copy -> copy.sourceBucket(from.bucket())
+                                    .sourceKey(from.prefix() + object.name())
+                                    .destinationBucket(url.bucket())
+                                    .destinationKey(url.prefix() + name)))
+                    .copyObjectResult();
+            if (result != null && result.eTag() != null) {
+                return true;
+            }
+            // A service that can't copy took the request for a put, and stored its empty body.
+            delete(name);
+            return false;
         } catch (Refused e) {
             return false;
         }
