@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.exchange.ShownToken;
 import io.netty.util.NetUtil;
 import io.vertx.core.http.HttpHeaders;
@@ -89,7 +90,7 @@ final class Admission {
                     ProblemJson.of(HttpProblem.TRANSFER_CODING, "allowed is Transfer-Encoding: chunked"));
             return false;
         }
-        String host = exchange.onlyHeader("Host");
+        String host = exchange.onlyHeader(RequestHeader.HOST);
         checkHosts(exchange, host);
         checkOrigin(exchange, host);
         checkUse(exchange);
@@ -155,7 +156,7 @@ final class Admission {
      * scripts and frames of a page, the {@code Sec-Fetch-Site} header tells. Programs other than browsers send neither.
      */
     private void checkOrigin(Exchange exchange, @Nullable String host) {
-        String origin = exchange.onlyHeader("Origin");
+        String origin = exchange.onlyHeader(RequestHeader.ORIGIN);
         String site = exchange.request.getHeader(FETCH_SITE);
         if (origin != null) {
             String normal = normalOriginOrNull(origin);

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
@@ -14,6 +15,7 @@ import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
 import java.util.List;
 
 /** {@code POST /v1/streams/{stream}/events}: appends events. */
@@ -38,17 +40,16 @@ final class AppendRoute {
         boolean ids = parameters.flag("ids", false);
         boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
         ProducerHeaders producer = new ProducerHeaders(
-                exchange.onlyHeader(ProducerHeaders.ID),
-                exchange.onlyHeader(ProducerHeaders.EPOCH),
-                exchange.onlyHeader(ProducerHeaders.SEQ),
-                exchange.onlyHeader(ProducerHeaders.KEY));
+                exchange.onlyHeader(RequestHeader.PRODUCER_ID),
+                exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH),
+                exchange.onlyHeader(RequestHeader.PRODUCER_SEQ),
+                exchange.onlyHeader(RequestHeader.IDEMPOTENCY_KEY));
         ExpectedEnd expectedEnd = ExpectedEnd.of(
-                exchange.onlyHeader(ExpectedEnd.IF_MATCH), exchange.onlyHeader(ExpectedEnd.IF_NONE_MATCH));
-        String contentType = exchange.onlyHeader("Content-Type");
+                exchange.onlyHeader(RequestHeader.IF_MATCH), exchange.onlyHeader(RequestHeader.IF_NONE_MATCH));
+        String contentType = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
         boolean mayImport = exchange.caller().isAdmin();
-        String eventTime = exchange.onlyHeader("Event-Time");
-        List<String> encodings = exchange.request.headers().getAll("Content-Encoding");
-        String contentEncoding = encodings.isEmpty() ? null : String.join(", ", encodings);
+        String eventTime = exchange.onlyHeader(RequestHeader.EVENT_TIME);
+        String contentEncoding = RequestHeader.joined(exchange.request.headers(), HttpHeaders.CONTENT_ENCODING);
         BodyOptions options = BodyOptions.of(
                 parameters.flag("split", false), parameters.flag("cloudevent", false), exchange.request.headers());
         int member = (int) parameters.number("member", exchange.member, 0, Setting.STRIPES_MAX - 1);
@@ -80,12 +81,20 @@ final class AppendRoute {
                         .compose(now -> backend.of(request.name(), request.member())
                                 .ingest()
                                 .append(request));
-        Future<AppendResult> result = begun.onComplete(done -> exchange.body.release());
-        exchange.on(result, stored -> {
-            (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
-            int status = stored.duplicate() ? 200 : 201;
-            exchange.json(stored.complete() ? status : 202, json(stored, ids));
+        exchange.onResult(begun, result -> {
+            exchange.body.release();
+            if (result.succeeded()) {
+                exchange.guard(() -> answer(exchange, result.result(), ids, beganNs));
+            } else {
+                exchange.refuse(result.cause());
+            }
         });
+    }
+
+    private void answer(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
+        (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
+        int status = stored.duplicate() ? 200 : 201;
+        exchange.json(stored.complete() ? status : 202, json(stored, ids));
     }
 
     private static JsonOut json(AppendResult result, boolean withIds) {
@@ -93,15 +102,15 @@ final class AppendRoute {
         JsonOut json = new JsonOut(256 + (withIds ? ids.size() * (EventId.LENGTH + 3) : 0));
         json.ascii("{\"stream\":").string(result.stream().value());
         json.ascii(",\"count\":").number(result.count());
-        json.ascii(",\"first\":\"").ascii(ids.get(0).toString());
-        json.ascii("\",\"last\":\"").ascii(ids.get(ids.size() - 1).toString());
+        json.ascii(",\"first\":\"").id(ids.get(0));
+        json.ascii("\",\"last\":\"").id(ids.get(ids.size() - 1));
         json.ascii("\",\"cursor\":\"").ascii(result.cursor().toString());
         json.ascii("\",\"duplicate\":").bool(result.duplicate());
         json.ascii(",\"ack\":").string(result.ack());
         if (withIds && ids.size() == result.count()) {
             String separator = ",\"ids\":[\"";
             for (EventId id : ids) {
-                json.ascii(separator).ascii(id.toString());
+                json.ascii(separator).id(id);
                 separator = "\",\"";
             }
             json.ascii("\"]");

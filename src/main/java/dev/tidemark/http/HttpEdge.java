@@ -4,6 +4,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.AnswerBuffer;
 import dev.tidemark.http.exchange.ClientConnection;
 import dev.tidemark.http.exchange.Compressor;
 import dev.tidemark.http.exchange.Exchange;
@@ -58,6 +59,7 @@ public final class HttpEdge extends VerticleBase {
     public final ClientLimits limits;
     public final HttpFigures figures = new HttpFigures();
     public final Compressor compressor = new Compressor();
+    public final AnswerBuffer answers = new AnswerBuffer();
 
     private final BodyMemory bodies;
     private final Admission admission;

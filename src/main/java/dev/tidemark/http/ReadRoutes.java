@@ -9,10 +9,10 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.follow.FollowRoutes;
-import dev.tidemark.http.json.EventIterator;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.http.json.ReadAnswer;
+import dev.tidemark.http.json.TailPieces;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -20,6 +20,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.internal.buffer.BufferInternal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -43,8 +44,6 @@ final class ReadRoutes {
     private final MemberRoutes members;
     private final FollowRoutes follow;
     private final Limits limits;
-    /** Buffer for building tails, one after the other. A new array for each answer would have to be zeroed first. */
-    private final JsonOut scratch = new JsonOut(FRAME_BYTES);
 
     ReadRoutes(Backend backend, MemberRoutes members, FollowRoutes follow, Limits limits) {
         this.backend = backend;
@@ -60,7 +59,7 @@ final class ReadRoutes {
         int n = (int) parameters.number("n", Limits.TAIL_DEFAULT, 0, Limits.TAIL_MAX);
         View view = parameters.view();
         boolean control = parameters.flag("control", true);
-        boolean lines = Accept.of(exchange.request.getHeader("accept")) == Accept.NDJSON;
+        boolean lines = Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT)) == Accept.NDJSON;
         if (isPhase(exchange, name, parameters, n)) {
             return;
         }
@@ -101,17 +100,16 @@ final class ReadRoutes {
         return true;
     }
 
-    private void tail(Exchange exchange, TailAnswer tail, long bytes, Seam seam) {
+    private static void tail(Exchange exchange, TailAnswer tail, long bytes, Seam seam) {
         boolean whole = bytes <= WHOLE_BYTES_MAX;
-        JsonOut json = whole ? scratch : new JsonOut(FRAME_BYTES);
-        json.clear();
+        JsonOut json = whole ? exchange.buffer(bytes + FRAME_BYTES) : new JsonOut(FRAME_BYTES);
         json.ascii("{\"stream\":").string(tail.stream().name().value()).ascii(",\"events\":[");
         if (whole) {
             EventWriter.array(tail.events(), json);
-            exchange.jsonCopy(tailEnd(tail, seam, json));
+            exchange.last(Accept.JSON, tailEnd(tail, seam, json));
         } else {
-            JsonOut end = tailEnd(tail, seam, new JsonOut(FRAME_BYTES)).ascii("\n");
-            new LargeTail(exchange, new EventIterator(tail.events(), false), Accept.JSON, end).start(json, bytes - 1);
+            JsonOut end = tailEnd(tail, seam, new JsonOut(FRAME_BYTES));
+            new TailPieces(exchange, tail.events(), Accept.JSON, end).start(json, bytes - 1);
         }
     }
 
@@ -121,7 +119,7 @@ final class ReadRoutes {
             json.ascii(",\"behind\":").number(tail.behind());
         }
         json.ascii(",\"cursor\":\"").ascii(tail.cursor().toString());
-        return json.ascii("\",\"seam\":").seam(seam).ascii("}");
+        return json.ascii("\",\"seam\":").seam(seam).ascii("}\n");
     }
 
     private static void tailLines(Exchange exchange, TailAnswer tail, long bytes, boolean control) {
@@ -133,54 +131,13 @@ final class ReadRoutes {
             }
             end.ascii("}\n");
         }
-        JsonOut start = new JsonOut((int) Math.min(bytes + end.length(), WHOLE_BYTES_MAX));
-        new LargeTail(exchange, new EventIterator(tail.events(), false), Accept.NDJSON, end).start(start, bytes);
-    }
-
-    /**
-     * A tail that may be large. It is written piece by piece as the client takes it, so that a slow client costs one piece and not the
-     * whole. The length is known and sent.
-     *
-     * @param end written behind the events
-     */
-    private record LargeTail(Exchange exchange, EventIterator run, Accept form, JsonOut end) {
-        /**
-         * @param start written before the events
-         * @param eventBytes bytes of the events, and of what stands between them
-         */
-        void start(JsonOut start, long eventBytes) {
-            long bytes = start.length() + eventBytes;
-            if (exchange.begin(form, bytes + end.length())) {
-                write(start, bytes);
-            }
-        }
-
-        /** Adds events to a piece and writes it. Goes on when the client can take more. */
-        private void write(JsonOut piece, long unwritten) {
-            while (!run.atEnd() && piece.length() < exchange.pieceBytes() / 2) {
-                if (form == Accept.NDJSON) {
-                    EventWriter.line(run.chunk(), run.index(), piece);
-                    run.advance();
-                } else {
-                    EventWriter.object(run.chunk(), run.index(), piece);
-                    run.advance();
-                    piece.ascii(run.atEnd() ? "" : ",");
-                }
-            }
-            long kept = unwritten - piece.length();
-            exchange.peer.intake.keepsEvents(kept);
-            if (run.atEnd()) {
-                exchange.last(form, piece.raw(end.array(), 0, end.length()));
-            } else {
-                exchange.piece(form, piece, () -> write(new JsonOut(exchange.pieceBytes()), kept));
-            }
-        }
+        new TailPieces(exchange, tail.events(), Accept.NDJSON, end).start(new JsonOut(0), bytes);
     }
 
     // ---- a range
 
     void range(Exchange exchange, StreamName name) {
-        Accept form = Accept.of(exchange.request.getHeader("accept"));
+        Accept form = Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT));
         if (form == Accept.EVENT_STREAM && !exchange.isHead()) {
             follow.eventStream(exchange);
             return;

@@ -107,7 +107,7 @@ public final class StreamIngest implements Ingest {
         if (body.length() > (packed ? INLINE_UNPACKED_BYTES_MAX : max)) {
             return null;
         }
-        byte[] sent = body.getBytes();
+        byte[] sent = bytes(body);
         byte[] small = packed ? Gunzip.decodeUpTo(sent, INLINE_UNPACKED_BYTES_MAX) : sent;
         return small == null || small.length > max ? null : small;
     }

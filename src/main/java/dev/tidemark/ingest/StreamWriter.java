@@ -20,6 +20,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -122,11 +123,12 @@ final class StreamWriter {
         Future<Appends.Appended> stored = weight <= BatchTurns.SMALL
                 ? appends.append(stream, stripe, events, once, end)
                 : storing.take(weight, () -> appends.append(stream, stripe, events, once, end));
-        return (request.archived()
-                        ? stored.compose(appended -> archived(stream, appended.highest())
-                                .map(done -> result(stream, stripe, request, appended, done)))
-                        : stored.map(appended -> result(stream, stripe, request, appended, true)))
-                .recover(failure ->
+        return stored.compose(
+                appended -> request.archived()
+                        ? archived(stream, appended.highest())
+                                .map(done -> result(stream, stripe, request, appended, done))
+                        : Future.succeededFuture(result(stream, stripe, request, appended, true)),
+                failure ->
                         deletions > 0 && failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND
                                 ? streams.findOrCreate(stream.name())
                                         .compose(made -> store(made, request, weight, deletions - 1))
@@ -210,7 +212,9 @@ final class StreamWriter {
 
     private static AppendResult result(
             LiveStream stream, int stripe, Request request, Appends.Appended appended, boolean complete) {
-        List<EventId> ids = appended.ids().stream().map(EventId::of).toList();
+        EventId[] given = new EventId[appended.ids().size()];
+        Arrays.setAll(given, i -> EventId.of(appended.ids().get(i)));
+        List<EventId> ids = List.of(given);
         Cursor cursor = cursorBehind(stream, stripe, appended);
         String ack = request.archived() && complete ? "archived" : "live";
         String hint = request.hint() == null ? TimeHint.of(request.events(), ids) : request.hint();

@@ -13,9 +13,11 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -159,6 +161,52 @@ class ReadIT {
         }
         var head = edge.ask("HEAD", "/v1/streams/s/tail?n=200");
         assertTrue(Long.parseLong(head.header("content-length")) > 12_000_000);
+    }
+
+    /** Answers of one event loop are built in one array, and take turns piece by piece. */
+    @Test
+    void deepTailsThatAreWrittenAtTheSameTimeKeepTheirOwnBytes() throws Exception {
+        Random random = new Random(1);
+        List<String> names = List.of("a", "b", "c", "d");
+        List<List<String>> sent = new ArrayList<>();
+        List<RawClient> clients = new ArrayList<>();
+        for (String name : names) {
+            List<String> texts = Stream.generate(() -> random.nextInt(100) == 0 ? 400_000 : 2_000)
+                    .limit(500)
+                    .map(most -> name.repeat(random.nextInt(most)))
+                    .toList();
+            sent.add(texts);
+            edge.reads.stream(name).with(texts.stream().map(Json::encode).toArray(String[]::new));
+            clients.add(edge.raw());
+        }
+        for (int i = 0; i < names.size(); i++) {
+            String accept = i % 2 == 0 ? "Accept: application/json" : NDJSON;
+            clients.get(i)
+                    .send(EdgeFixture.head("GET /v1/streams/" + names.get(i) + "/tail?n=500&control=false", accept));
+        }
+        for (int i = 0; i < names.size(); i++) {
+            try (RawClient client = clients.get(i)) {
+                RawClient.Answer answer = client.answer();
+                Stream<JsonObject> events = i % 2 == 0
+                        ? EdgeFixture.json(answer).getJsonArray("events").stream()
+                                .map(JsonObject.class::cast)
+                        : lines(answer).stream().map(JsonObject::new);
+                assertTrue(
+                        sent.get(i)
+                                .equals(events.map(event -> event.getString("data"))
+                                        .toList()),
+                        names.get(i));
+            }
+        }
+    }
+
+    @Test
+    void aShortTailAsLinesCountsAsOneAnswer() throws Exception {
+        edge.reads.stream("s").withNumbers(3, 3);
+        assertEquals(4, lines(edge.get("/v1/streams/s/tail", NDJSON)).size());
+        List<String> counts = new ArrayList<>();
+        edge.owner.figures.answers((route, status, answers) -> counts.add(route + " " + status + " " + answers));
+        assertEquals(List.of("tail 200 1"), counts);
     }
 
     // ---- ranges

@@ -40,6 +40,7 @@ public final class Body {
     /** The bytes that have come so far. The first piece, which usually is the whole body, isn't copied. */
     private @Nullable Buffer collected;
 
+    private boolean hasFinalArray;
     private @Nullable Buffer kept;
     /** Bytes that {@link #onTimeNs} has taken into account, whether they were collected or not. */
     private long counted;
@@ -131,12 +132,26 @@ public final class Body {
     private boolean isKept(Buffer piece) {
         Buffer before = collected;
         try {
-            collected = before == null ? piece : before.appendBuffer(piece);
+            collected =
+                    before == null ? piece : withRoom(before, piece.length()).appendBuffer(piece);
             return true;
         } catch (OutOfMemoryError noRoom) {
             HeapRoom.throwUnlessLarge(noRoom, before == null ? 0 : before.length());
             return false;
         }
+    }
+
+    /**
+     * The collected bytes in an array of the body's length, once half of the body has come. Then they are neither copied for further
+     * pieces nor for the parser. A body that is only announced gets no such array.
+     */
+    private Buffer withRoom(Buffer before, int more) {
+        long needed = (long) before.length() + more;
+        if (hasFinalArray || needed > declaredLength || needed < declaredLength / 2) {
+            return before;
+        }
+        hasFinalArray = true;
+        return Buffer.buffer((int) declaredLength).appendBuffer(before);
     }
 
     private void whole(BodyMemory.Share own, BiConsumer<Buffer, BodyMemory.Share> then) {

@@ -3,7 +3,6 @@ package dev.tidemark.http.exchange;
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
 import dev.tidemark.edge.ClientLimits;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.json.JsonOut;
@@ -25,7 +24,6 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetSocket;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +37,6 @@ public final class Exchange {
     private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
     private static final CharSequence NOSNIFF_NAME = HttpHeaders.createOptimized("x-content-type-options");
     private static final CharSequence NOSNIFF = HttpHeaders.createOptimized("nosniff");
-    /** Largest answer that is copied on the heap. For so few bytes, a copy outside the heap costs more than it saves. */
-    private static final int HEAP_COPY_BYTES_MAX = 8 << 10;
     /** Largest part of an answer that is written at once. Thousands of clients may ask at the same moment. */
     private static final int SMALL_BYTES_MAX = 32 << 10;
 
@@ -106,7 +102,8 @@ public final class Exchange {
     }
 
     private @Nullable String shownToken() {
-        return ShownToken.of(onlyHeader("Authorization"), request.getHeader("Sec-WebSocket-Protocol"));
+        return ShownToken.of(
+                onlyHeader(RequestHeader.AUTHORIZATION), request.getHeader(RequestHeader.WEBSOCKET_PROTOCOL));
     }
 
     /**
@@ -138,12 +135,8 @@ public final class Exchange {
 
     /** The value of a header that may come only once; null if the header is absent. */
     @Nullable
-    public String onlyHeader(String name) {
-        var all = request.headers().getAll(name);
-        if (all.size() > 1) {
-            throw Problem.badRequest("header " + name + " is given " + all.size() + " times; allowed is once");
-        }
-        return all.isEmpty() ? null : all.get(0);
+    public String onlyHeader(CharSequence name) {
+        return RequestHeader.only(request.headers(), name);
     }
 
     void tick(long nowNs, long bodyMsMax) {
@@ -225,24 +218,11 @@ public final class Exchange {
     }
 
     /**
-     * Answers with a copy of {@code content}, which can then be cleared and used again at once. A large copy lies outside the heap, from
-     * where the socket takes it without another copy.
+     * An empty buffer for about so many bytes. Other answers use it next, so it must go to {@link #piece} or {@link #last} in this step of
+     * the event loop.
      */
-    public void jsonCopy(JsonOut content) {
-        content.ascii("\n");
-        if (content.length() <= HEAP_COPY_BYTES_MAX) {
-            byte[] copy = Arrays.copyOf(content.array(), content.length());
-            answer(200, Accept.JSON.mediaType, BufferInternal.buffer(Unpooled.wrappedBuffer(copy)));
-        } else if (!answered()) {
-            head(200, Accept.JSON.mediaType);
-            GzipAnswer packed = compress(content.length());
-            if (packed == null) {
-                ByteBuf copy = peer.channel.alloc().directBuffer(content.length());
-                send(copy.writeBytes(content.array(), 0, content.length()), this::end);
-            } else {
-                packed.end(Arrays.copyOf(content.array(), content.length()), content.length());
-            }
-        }
+    public JsonOut buffer(long bytes) {
+        return edge.answers.lend(bytes);
     }
 
     /** Sends an answer without content. */
@@ -265,7 +245,7 @@ public final class Exchange {
         headers.set(NOSNIFF_NAME, NOSNIFF);
     }
 
-    /** Decides once, because the head of an answer may be set twice. */
+    /** Begins to compress, if the route and the client want that. Decides once. */
     private @Nullable GzipAnswer compress(long length) {
         boolean may = compressible;
         compressible = false;
@@ -336,11 +316,11 @@ public final class Exchange {
 
     private void write(JsonOut piece, Runnable then) {
         if (gzip != null) {
-            gzip.write(piece.array(), piece.length(), then);
+            gzip.write(edge.answers.lasting(piece), piece.length(), then);
             return;
         }
         if (piece.length() > 0) {
-            response.write(piece.buffer());
+            write(edge.answers.lasting(piece, peer.channel.alloc()));
         }
         then.run();
     }
@@ -358,12 +338,17 @@ public final class Exchange {
 
     /** Ends an answer with its last piece, which may be the whole. */
     public void last(Accept form, JsonOut piece) {
-        if (gzip != null) {
-            gzip.end(piece.array(), piece.length());
-        } else if (isAnswering()) {
-            response.end(piece.buffer());
+        if (answered()) {
+            return;
+        }
+        if (!begun) {
+            head(200, form.mediaType);
+            gzip = compress(piece.length());
+        }
+        if (gzip == null) {
+            send(edge.answers.lasting(piece, peer.channel.alloc()), isAnswering() ? response::end : this::end);
         } else {
-            answer(200, form.mediaType, piece.buffer());
+            gzip.end(edge.answers.lasting(piece), piece.length());
         }
     }
 

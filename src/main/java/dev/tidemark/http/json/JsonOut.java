@@ -101,6 +101,15 @@ public final class JsonOut {
         return ascii(value ? "true" : "false");
     }
 
+    /** Writes the text of an id, without quotes. */
+    @CanIgnoreReturnValue
+    public JsonOut id(EventId id) {
+        room(EventId.LENGTH);
+        EventId.write(id.ms(), id.number() & EventId.LOW_MASK, bytes, length);
+        length += EventId.LENGTH;
+        return this;
+    }
+
     /** Writes the event id at a position, or null if there is none. A bound that lies between ids becomes the nearest id below it. */
     @CanIgnoreReturnValue
     public JsonOut id(Generation generation, Position position) {
@@ -115,7 +124,7 @@ public final class JsonOut {
         Position nearest = position.ms() > EventId.LAST_MS
                 ? new Position(EventId.LAST_MS, EventId.LOW_MASK)
                 : new Position(position.ms(), Math.min(position.seq(), EventId.LOW_MASK));
-        return ascii("\"").ascii(EventId.of(nearest).toString()).ascii("\"");
+        return ascii("\"").id(EventId.of(nearest)).ascii("\"");
     }
 
     /** Writes a seam as an object. */

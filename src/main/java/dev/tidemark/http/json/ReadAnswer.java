@@ -109,7 +109,8 @@ public final class ReadAnswer {
             return;
         }
         if (out.length() == 0) {
-            out = new JsonOut((int) pageBytes + FRAME_BYTES);
+            // Lines leave in this step. A JSON page may wait for more events, or for its seam.
+            out = lines ? exchange.buffer(pageBytes + FRAME_BYTES) : new JsonOut((int) pageBytes + FRAME_BYTES);
         }
         cursor = page.cursor();
         if (lines) {

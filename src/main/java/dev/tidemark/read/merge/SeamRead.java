@@ -11,9 +11,9 @@ import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,11 +93,15 @@ public final class SeamRead {
     }
 
     private static List<Gap> losses(StreamSource source) {
-        return Stream.concat(
-                        source.removed(Position.ZERO, Position.MAX).stream()
-                                .filter(gap -> gap.reason() != Gap.Reason.EXPIRED),
-                        source.lossAtStart(Position.ZERO, Position.MAX).stream())
-                .toList();
+        // Every tail comes here, and nearly all streams have no loss.
+        List<Gap> losses = new ArrayList<>(0);
+        for (Gap gap : source.removed(Position.ZERO, Position.MAX)) {
+            if (gap.reason() != Gap.Reason.EXPIRED) {
+                losses.add(gap);
+            }
+        }
+        losses.addAll(source.lossAtStart(Position.ZERO, Position.MAX));
+        return losses;
     }
 
     private static long unfolded(StreamSnapshot snapshot, Position watermark) {

@@ -21,6 +21,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -173,9 +174,11 @@ public class StreamSource {
 
     /** The parts between two positions that are gone with the oldest files of the archive. */
     List<Gap> removed(Position after, Position through) {
-        return archive.removed().stream()
-                .flatMap(gap -> gap.within(after, through).stream())
-                .toList();
+        List<Gap> within = new ArrayList<>(0);
+        for (Gap gap : archive.removed()) {
+            gap.within(after, through).ifPresent(within::add);
+        }
+        return within;
     }
 
     /** The position up to which everything is gone with the oldest files of the archive; {@link Position#ZERO} if nothing is. */

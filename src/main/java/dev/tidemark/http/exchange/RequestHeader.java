@@ -1,0 +1,53 @@
+package dev.tidemark.http.exchange;
+
+import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.ingest.ProducerHeaders;
+import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The headers that appends and tails look for. Each name keeps its hash, so that a header that is absent costs next to nothing. */
+public final class RequestHeader {
+    public static final CharSequence HOST = named("Host");
+    public static final CharSequence ORIGIN = named("Origin");
+    public static final CharSequence CONTENT_TYPE = named("Content-Type");
+    public static final CharSequence EVENT_TIME = named("Event-Time");
+    public static final CharSequence PRODUCER_ID = named(ProducerHeaders.ID);
+    public static final CharSequence PRODUCER_EPOCH = named(ProducerHeaders.EPOCH);
+    public static final CharSequence PRODUCER_SEQ = named(ProducerHeaders.SEQ);
+    public static final CharSequence IDEMPOTENCY_KEY = named(ProducerHeaders.KEY);
+    public static final CharSequence IF_MATCH = named(ExpectedEnd.IF_MATCH);
+    public static final CharSequence IF_NONE_MATCH = named(ExpectedEnd.IF_NONE_MATCH);
+    static final CharSequence AUTHORIZATION = named("Authorization");
+    static final CharSequence WEBSOCKET_PROTOCOL = named("Sec-WebSocket-Protocol");
+
+    private RequestHeader() {}
+
+    /** @param name spelled as errors show it */
+    private static CharSequence named(String name) {
+        return HttpHeaders.createOptimized(name);
+    }
+
+    /**
+     * The value of a header; null if the header is absent.
+     *
+     * @throws Problem bad request, if the header is given more than once
+     */
+    static @Nullable String only(MultiMap headers, CharSequence name) {
+        if (!headers.contains(name)) {
+            return null;
+        }
+        List<String> all = headers.getAll(name);
+        if (all.size() > 1) {
+            throw Problem.badRequest("header " + name + " is given " + all.size() + " times; allowed is once");
+        }
+        return all.get(0);
+    }
+
+    /** The values of a header that may be repeated, with commas between them; null if the header is absent. */
+    public static @Nullable String joined(MultiMap headers, CharSequence name) {
+        return headers.contains(name) ? String.join(", ", headers.getAll(name)) : null;
+    }
+}
