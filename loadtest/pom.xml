@@ -14,6 +14,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jnats.version>2.24.0</jnats.version>
+    <kafka.version>4.4.0</kafka.version>
+    <slf4j.version>1.7.36</slf4j.version>
     <junit.version>5.14.4</junit.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -37,6 +39,18 @@
       <groupId>io.nats</groupId>
       <artifactId>jnats</artifactId>
       <version>${jnats.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
+    <dependency>
+      <!-- Kafka's producer logs nothing. Its failures come as exceptions. -->
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-nop</artifactId>
+      <version>${slf4j.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -137,6 +151,7 @@
                 <argument>-Drounds=${rounds}</argument>
                 <argument>-Dseconds=${seconds}</argument>
                 <argument>-Ddata=${data}</argument>
+                <argument>-Dbuild=${project.build.directory}</argument>
                 <argument>-Djobs=${jobs}</argument>
                 <argument>-DserverArgs=${serverArgs}</argument>
                 <argument>-classpath</argument>

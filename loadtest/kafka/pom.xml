@@ -8,7 +8,7 @@
   <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Kafka for the comparison</name>
-  <description>Kafka's server and tools: loadtest/compare takes their class path from here and runs them in JVMs of their own.</description>
+  <description>Kafka's server: loadtest/compare takes its class path from here and runs it in a JVM of its own. The producer in ../pom.xml has the same version.</description>
 
   <properties>
     <kafka.version>4.4.0</kafka.version>
@@ -19,18 +19,6 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
       <version>${kafka.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-tools</artifactId>
-      <version>${kafka.version}</version>
-      <exclusions>
-        <!-- Only the tools for Kafka Connect need it. -->
-        <exclusion>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>connect-runtime</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 </project>

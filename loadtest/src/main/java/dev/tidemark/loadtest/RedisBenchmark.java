@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 public final class RedisBenchmark {
     private static final String PROGRAM = "redis-benchmark";
     private static final Pattern RATE = Pattern.compile("([0-9.]+) requests per second");
-    private static final int REQUESTS = 500_000;
+
     /** How many requests tell the rate well enough to choose how many to send. */
     private static final int FIRST_REQUESTS = 50_000;
 
@@ -22,13 +22,6 @@ public final class RedisBenchmark {
 
     public static boolean isHere() {
         return Programs.find(PROGRAM).isPresent();
-    }
-
-    /** XADD a second of one event of {@link Payloads#BYTES} each, 4 connections, 64 in a pipeline; empty without the program. */
-    static OptionalDouble xadd(SocketAddress redis, String key) throws IOException, InterruptedException {
-        return isHere()
-                ? OptionalDouble.of(run(redis, 4, 64, REQUESTS, List.of("XADD", key, "*", "data", Payloads.event(0))))
-                : OptionalDouble.empty();
     }
 
     /** Requests a second, over about the given time, after a shorter run that tells how many requests that takes. */

@@ -1,7 +1,8 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.system.ProcessFigures;
 import dev.tidemark.loadtest.system.Programs;
 import dev.tidemark.loadtest.system.ServerProcess;
@@ -24,10 +25,7 @@ import java.util.concurrent.Executors;
 /** The CPU time that access control costs: servers without it, with tokens, and with TLS, in turns. */
 final class AccessRun {
     private static final int CONNECTIONS = 16;
-    private static final int TAILED_EVENTS = 2_000;
-    /** Each server gets each job for that long before it counts: until then the JVM compiles. */
-    private static final int WARM_UP_SECONDS = 30;
-
+    private static final int TAILED_EVENTS = 1_000;
     private static final String STREAM = "/v1/streams/access";
 
     /** The servers. */
@@ -88,28 +86,23 @@ final class AccessRun {
     }
 
     private Table measure() throws IOException, InterruptedException {
-        byte[] event = Payloads.event(0).getBytes(StandardCharsets.UTF_8);
-        byte[] append = Http.request("POST", STREAM + "/events", "application/json", event);
-        byte[] fill = Http.request("POST", STREAM + "/events", "application/x-ndjson", Payloads.lines(TAILED_EVENTS));
+        Ring<byte[]> append = options.payload().appends(STREAM + "/events", 1);
+        Ring<byte[]> fill = options.payload().appends(STREAM + "/events", TAILED_EVENTS);
         for (Guard guard : Guard.values()) {
             double unused = requests(guard, new Job("fill", 201, fill), 1, 0);
         }
         Table table = new Table("work", "server", "CPU time", "beside that without");
         rows(table, new Job("append", 201, append));
-        rows(table, new Job("tail of 10", 200, Http.get(STREAM + "/tail?n=10")));
+        rows(table, new Job("tail of 10", 200, new Ring<>(List.of(Http.get(STREAM + "/tail?n=10")))));
         return table;
     }
 
-    /** A request that is sent again and again, and the status of its answer. */
-    private record Job(String title, int status, String request) {
-        Job(String title, int status, byte[] request) {
-            this(title, status, new String(request, StandardCharsets.UTF_8));
-        }
-    }
+    /** Requests that are sent in turn, and the status of their answers. */
+    private record Job(String title, int status, Ring<byte[]> requests) {}
 
     private void rows(Table table, Job job) throws IOException, InterruptedException {
         for (Guard guard : Guard.values()) {
-            double unused = cpuMicros(guard, job, WARM_UP_SECONDS);
+            double unused = cpuMicros(guard, job, options.jitSeconds());
         }
         InTurns<Guard, Double> micros = InTurns.measure(
                 options.rounds(),
@@ -143,13 +136,13 @@ final class AccessRun {
 
     /** Sends requests for that long over each connection, at least one, and gives their number. */
     private long requests(Guard guard, Job job, int connections, int seconds) throws IOException {
-        byte[] request = (guard == Guard.TOKEN ? withToken(job.request) : job.request).getBytes(StandardCharsets.UTF_8);
+        Ring<byte[]> requests = guard == Guard.TOKEN ? job.requests.map(this::withToken) : job.requests;
         long end = System.nanoTime() + seconds * 1_000_000_000L;
         List<CompletableFuture<Long>> sent = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(connections);
         try {
             for (int i = 0; i < connections; i++) {
-                sent.add(CompletableFuture.supplyAsync(() -> send(server(guard), job.status, request, end), threads));
+                sent.add(CompletableFuture.supplyAsync(() -> send(server(guard), job.status, requests, end), threads));
             }
             return sent.stream().mapToLong(CompletableFuture::join).sum();
         } catch (CompletionException e) {
@@ -159,11 +152,11 @@ final class AccessRun {
         }
     }
 
-    private static long send(Tidemark server, int status, byte[] request, long end) {
+    private static long send(Tidemark server, int status, Ring<byte[]> requests, long end) {
         try (Http http = server.connect()) {
             long count = 0;
             do {
-                Http.Answer unused = http.expect(status, request);
+                Http.Answer unused = http.expect(status, requests.next());
                 count++;
             } while (System.nanoTime() - end < 0);
             return count;
@@ -172,8 +165,9 @@ final class AccessRun {
         }
     }
 
-    private String withToken(String request) {
-        return request.replaceFirst("\r\n", "\r\nAuthorization: Bearer " + token + "\r\n");
+    private byte[] withToken(byte[] request) {
+        String text = new String(request, StandardCharsets.UTF_8);
+        return Events.bytes(text.replaceFirst("\r\n", "\r\nAuthorization: Bearer " + token + "\r\n"));
     }
 
     private Tidemark server(Guard guard) {

@@ -1,27 +1,26 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
+import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.driver.HttpAnswers;
-import dev.tidemark.loadtest.driver.StreamedRead;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** What the archive takes and gives: fold, a sustained run at the greatest rate of appends, reads of all and from anywhere. */
+/** What the archive takes and gives: bytes on disk, fold, reads, and a sustained run at the greatest rate of appends. */
 final class ArchiveRun {
     static final String STREAM = "archive";
-    static final int BATCH = 500;
 
-    private static final int CONNECTIONS = 4;
-    private static final int FOLDED_EVENTS = 400_000;
-    private static final int PIECE_SECONDS = 10;
-    private static final double NS_PER_SECOND = 1e9;
-    private static final byte[] NOTHING = {'{', '}'};
+    private static final int FOLDED_EVENTS_MAX = 400_000;
+    private static final long FOLD_SECONDS_MAX = 60;
 
     private final CompareOptions options;
     private final Table table = new Table("what", "figure", "method");
@@ -32,99 +31,89 @@ final class ArchiveRun {
 
     /** Gives the part of the results. */
     String run(String head) throws IOException, InterruptedException {
+        String sizes = told(new ArchiveSizes(options).run());
         foldRate();
-        String plots;
         try (Tidemark server = Tidemark.start(options.server())) {
-            server.putStream(STREAM, "{\"live_max_events\":1000}");
-            SustainedRun sustained = new SustainedRun(server, options, load(server.port()));
+            String reads = told(new ArchiveReads(options).run(server));
+            ClosedLoop.Request batches = ClosedLoop.Request.inTurn(appends(STREAM, options.payload()), 1, Job.BATCH);
+            SustainedRun sustained = new SustainedRun(
+                    server, options, new ClosedLoop(server.port(), batches, () -> new HttpAnswers(201)));
             sustained.run();
             sustained.rows(table);
-            fill(server.port());
-            fold(server.port());
-            readAll(server.port());
-            new RandomReads(server.port(), STREAM).rows(table);
-            sustained.sample();
-            plots = sustained.plots(options.results());
-        }
-        return head + "\n" + table + "\n" + plots;
-    }
-
-    private static ClosedLoop load(int port) {
-        byte[] batch = Http.request(
-                "POST", "/v1/streams/" + STREAM + "/events", "application/x-ndjson", Payloads.lines(BATCH));
-        return new ClosedLoop(port, ClosedLoop.Request.of(batch, 1, BATCH), () -> new HttpAnswers(201));
-    }
-
-    private static void fold(int port) throws IOException {
-        try (Http http = new Http(port)) {
-            Http.Answer unused = http.expect(
-                    200, Http.request("POST", "/v1/streams/" + STREAM + "/fold", "application/json", NOTHING));
+            return head + "\n### Size\n\n" + sizes + "\n### Reads\n\n" + reads + "\n### Fold and memory\n\n" + table
+                    + "\n" + sustained.plots(options.results());
         }
     }
 
-    private static SeamFigures seam(int port) throws IOException {
-        try (Http http = new Http(port)) {
-            return SeamFigures.of(http, STREAM);
+    /** Prints a section at once, so that a later failure doesn't lose it. */
+    private static String told(String section) {
+        System.out.println("\n" + section);
+        return section;
+    }
+
+    /** Rounds a number of events up. */
+    static int inWholeBatches(int events) {
+        return (events + Job.BATCH - 1) / Job.BATCH * Job.BATCH;
+    }
+
+    private static Ring<byte[]> appends(String stream, Events events) {
+        return events.appends("/v1/streams/" + stream + "/events", Job.BATCH);
+    }
+
+    /** Appends exactly so many events, which must fill whole batches. */
+    static void append(Tidemark server, String stream, Events events, int count, int connections)
+            throws IOException, InterruptedException {
+        Ring<byte[]> batches = appends(stream, events);
+        AtomicInteger left = new AtomicInteger(count / Job.BATCH);
+        try (HttpConnections open = HttpConnections.open(server.port(), connections)) {
+            Throughput.onThreads(open.all(), http -> {
+                while (left.getAndDecrement() > 0) {
+                    Http.Answer unused = http.expect(201, batches.next());
+                }
+            });
+        }
+    }
+
+    /** Folds until the archive has so many events. */
+    static void foldAll(Tidemark server, String stream, long count) throws IOException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(FOLD_SECONDS_MAX);
+        do {
+            server.fold(stream);
+            if (System.nanoTime() - end > 0) {
+                throw new IOException(
+                        "the archive didn't get its " + count + " events within " + FOLD_SECONDS_MAX + " s");
+            }
+        } while (archived(server, stream) < count);
+    }
+
+    private static long archived(Tidemark server, String stream) throws IOException {
+        try (Http http = server.connect()) {
+            return SeamFigures.of(http, stream).archivedEvents();
         }
     }
 
     /** A server that folds only when it is told to gets events, and is told to. */
     private void foldRate() throws IOException, InterruptedException {
         List<Double> rates = new ArrayList<>();
-        Map<String, String> lazy = Map.of("TIDEMARK_FOLD_MAX_LAG", "1h");
-        try (Tidemark server = Tidemark.start(options.server(options.fsyncs().get(0), lazy))) {
+        int count = inWholeBatches(Math.min(FOLDED_EVENTS_MAX, options.events()));
+        try (Tidemark server = Tidemark.start(options.server().with(Map.of("TIDEMARK_FOLD_MAX_LAG", "1h")))) {
             server.putStream(STREAM, "{\"live_max_events\":100000000}");
-            byte[] batch = Http.request(
-                    "POST", "/v1/streams/" + STREAM + "/events", "application/x-ndjson", Payloads.lines(BATCH));
             for (int round = 0; round <= options.rounds(); round++) {
-                try (Http http = new Http(server.port())) {
-                    for (int appended = 0; appended < FOLDED_EVENTS; appended += BATCH) {
-                        Http.Answer unused = http.expect(201, batch);
-                    }
-                }
-                long before = seam(server.port()).archivedEvents();
+                append(server, STREAM, options.payload(), count, 1);
+                long before = archived(server, STREAM);
                 long start = System.nanoTime();
-                fold(server.port());
-                double seconds = (System.nanoTime() - start) / NS_PER_SECOND;
-                double rate = (seam(server.port()).archivedEvents() - before) / seconds;
+                server.fold(STREAM);
+                double seconds = (System.nanoTime() - start) / 1e9;
+                double rate = (archived(server, STREAM) - before) / seconds;
                 System.out.println("    fold " + Unit.EVENTS.shown(rate) + (round == 0 ? " (not counted)" : ""));
                 if (round > 0) {
                     rates.add(rate);
                 }
             }
         }
-        double median = Figures.median(rates).orElse(0);
         table.row(
                 "fold, with fsync",
-                Unit.EVENTS.shown(median),
-                String.format(Locale.ROOT, "%,d events at once; median of %d", FOLDED_EVENTS, rates.size()));
-    }
-
-    /** Goes on appending until the archive is as large as is wanted. */
-    private void fill(int port) throws IOException {
-        while (seam(port).archivedEvents() < options.events()) {
-            ClosedLoop.Outcome unused = load(port).run(CONNECTIONS, 0, PIECE_SECONDS);
-            System.out.printf(
-                    Locale.ROOT, "    %,d events archived%n", seam(port).archivedEvents());
-        }
-    }
-
-    private void readAll(int port) throws IOException {
-        byte[] request = RandomReads.ndjson("/v1/streams/" + STREAM + "/events");
-        SeamFigures seam = seam(port);
-        List<Double> rates = new ArrayList<>();
-        for (int round = 0; round < options.rounds(); round++) {
-            StreamedRead.Whole whole = new StreamedRead(port).all(request, "\"id\":\"EVT", Payloads.BYTES);
-            if (whole.count() < seam.archivedEvents()) {
-                throw new IOException("the read gave " + whole.count() + " events of " + seam.archivedEvents());
-            }
-            rates.add(whole.count() * NS_PER_SECOND / whole.ns());
-            System.out.println("    read of the whole stream: " + Unit.EVENTS.shown(rates.get(round)));
-        }
-        double rate = Figures.median(rates).orElse(0);
-        table.row(
-                String.format(Locale.ROOT, "read of all %,d events as NDJSON", seam.archivedEvents()),
-                Unit.EVENTS.shown(rate),
-                "one connection; median of " + rates.size());
+                Unit.EVENTS.shown(Figures.median(rates).orElse(0)),
+                String.format(Locale.ROOT, "%,d events at once; median of %d", count, rates.size()));
     }
 }

@@ -1,18 +1,18 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.driver.HttpAnswers;
-import dev.tidemark.loadtest.driver.Subscribers;
-import dev.tidemark.loadtest.system.ProcessFigures;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -21,30 +21,37 @@ import java.util.function.ToDoubleFunction;
  */
 final class BuildsRun {
     private static final int CONNECTIONS = 16;
-    private static final int SUBSCRIBERS = 100;
     private static final int TAILED_EVENTS = 2_000;
-    /** Each server gets each job for that long before it counts: until then the JVM compiles. */
-    private static final int WARM_UP_SECONDS = 30;
 
     private static final String STREAM = "/v1/streams/builds";
 
     /** The jobs that the servers are given. */
     private enum Work {
-        APPEND("append"),
-        TAIL("tail of 10"),
-        DELIVERY("delivery to " + SUBSCRIBERS + " subscribers");
+        APPEND("append", Job.APPEND_SINGLE, 0),
+        TAIL("tail of 10", Job.TAIL, 10),
+        LONG_TAIL("tail of 100", Job.TAIL, 100),
+        DELIVERY("delivery to 100 subscribers", Job.SUBSCRIBE, 100),
+        FAN_OUT("fan-out to 1,000 subscribers", Job.FAN_OUT, 1_000);
 
         private final String title;
 
-        Work(String title) {
+        /** Chooses it in the options. */
+        private final Job job;
+
+        /** Events of a tail, or subscribers. */
+        private final int count;
+
+        Work(String title, Job job, int count) {
             this.title = title;
+            this.job = job;
+            this.count = count;
         }
     }
 
     /**
      * One turn of one server. All figures but the rate are better when they are smaller.
      *
-     * @param cpuMicros of the server's process, a unit of work
+     * @param cpuMicros of the server and its Redis without the JIT compilers, a unit of work
      * @param periodMicros time a unit of work: the inverse of the rate
      * @param p50Ms 0 where no latency is taken
      * @param p99Ms 0 where no latency is taken
@@ -59,8 +66,11 @@ final class BuildsRun {
     }
 
     private final CompareOptions options;
+    private final Events events;
+    private final StringBuilder costs = new StringBuilder();
 
-    BuildsRun(CompareOptions options) {
+    BuildsRun(CompareOptions options) throws IOException {
+        events = options.payload();
         this.options = options;
     }
 
@@ -74,9 +84,17 @@ final class BuildsRun {
             for (Tidemark server : servers.values()) {
                 fill(server);
             }
+            Set<Job> compiled = EnumSet.noneOf(Job.class);
             for (Work work : Work.values()) {
+                if (!options.jobs().contains(work.job)) {
+                    continue;
+                }
+                // Tails share their code, and so do deliveries.
+                int warmUp = compiled.add(work == Work.FAN_OUT ? Job.SUBSCRIBE : work.job)
+                        ? options.jitSeconds()
+                        : options.times().warmUpSeconds();
                 for (Tidemark server : servers.values()) {
-                    Turn unused = turn(server, work, WARM_UP_SECONDS);
+                    Turn unused = turn(server, work, warmUp);
                 }
                 InTurns<Build, Turn> turns = InTurns.measure(
                         options.rounds(),
@@ -88,65 +106,65 @@ final class BuildsRun {
                 for (Row row : ROWS) {
                     add(row, table, work, turns);
                 }
+                costs.append("- " + work.title + ": "
+                        + turns.ratios(Build.NEW, Build.OLD, Turn::cpuMicros).shown()
+                        + " times the CPU time of the older build; the control has "
+                        + turns.ratios(Build.OLD_AGAIN, Build.OLD, Turn::cpuMicros)
+                                .shown() + ".\n");
             }
         }
-        return head + "\n" + table;
+        return head + "\nCPU time is that of the server and its Redis, without the JIT compilers.\n\n" + table + "\n"
+                + costs;
     }
 
-    private static void fill(Tidemark server) throws IOException {
-        server.putStream("builds", "{\"live_max_events\":1000}");
-        try (Http http = new Http(server.port())) {
-            Http.Answer unused = http.expect(
-                    201,
-                    Http.request("POST", STREAM + "/events", "application/x-ndjson", Payloads.lines(TAILED_EVENTS)));
-        }
+    private void fill(Tidemark server) throws IOException, InterruptedException {
+        server.putStream("builds", Destination.SETTINGS);
+        ArchiveRun.append(server, "builds", events, TAILED_EVENTS, 1);
     }
 
-    private static Turn turn(Tidemark server, Work work, int seconds) throws IOException, InterruptedException {
-        double cpuBefore = ProcessFigures.cpuSeconds(server.pid());
-        double count;
-        double p50Ms = 0;
-        double p99Ms = 0;
-        if (work == Work.DELIVERY) {
-            count = deliveries(server, seconds) * seconds;
-        } else {
-            ClosedLoop.Outcome outcome = requests(server, work, seconds);
-            count = outcome.perSecond() * seconds;
-            p50Ms = outcome.latenciesNs().getValueAtPercentile(50) / 1e6;
-            p99Ms = outcome.latenciesNs().getValueAtPercentile(99) / 1e6;
-        }
-        double cpuMicros = (ProcessFigures.cpuSeconds(server.pid()) - cpuBefore) * 1e6 / count;
+    private Turn turn(Tidemark server, Work work, int seconds) throws IOException, InterruptedException {
+        Turn turn = work == Work.DELIVERY || work == Work.FAN_OUT
+                ? deliveries(server, work.count, seconds)
+                : requests(server, work, seconds);
+        // What a turn has appended isn't left to be folded in the turn of another server.
+        server.fold("builds");
         System.out.printf(
                 Locale.ROOT,
                 "    %-32s process %d: %.2f µs of CPU, %,.0f/s, p50 %.3f ms, p99 %.3f ms%n",
                 work.title,
                 server.pid(),
-                cpuMicros,
-                count / seconds,
-                p50Ms,
-                p99Ms);
-        return new Turn(cpuMicros, seconds * 1e6 / count, p50Ms, p99Ms);
+                turn.cpuMicros,
+                1e6 / turn.periodMicros,
+                turn.p50Ms,
+                turn.p99Ms);
+        return turn;
     }
 
-    private static ClosedLoop.Outcome requests(Tidemark server, Work work, int seconds) throws IOException {
-        boolean tails = work == Work.TAIL;
-        byte[] event = Payloads.event(0).getBytes(StandardCharsets.UTF_8);
-        byte[] request = tails
-                ? Http.get(STREAM + "/tail?n=10")
-                : Http.request("POST", STREAM + "/events", "application/json", event);
-        return new ClosedLoop(
-                        server.port(), ClosedLoop.Request.of(request, 1, 1), () -> new HttpAnswers(tails ? 200 : 201))
+    private Turn requests(Tidemark server, Work work, int seconds) throws IOException {
+        boolean tails = work.job == Job.TAIL;
+        ClosedLoop.Request request = tails
+                ? ClosedLoop.Request.of(Http.get(STREAM + "/tail?n=" + work.count), 1, 1)
+                : ClosedLoop.Request.inTurn(events.appends(STREAM + "/events", 1), 1, 1);
+        double cpuBefore = server.cpuSeconds();
+        ClosedLoop.Outcome outcome = new ClosedLoop(server.port(), request, () -> new HttpAnswers(tails ? 200 : 201))
                 .run(CONNECTIONS, 0, seconds);
+        return new Turn(
+                (server.cpuSeconds() - cpuBefore) * 1e6 / outcome.total(),
+                1e6 / outcome.perSecond(),
+                outcome.latenciesNs().getValueAtPercentile(50) / 1e6,
+                outcome.latenciesNs().getValueAtPercentile(99) / 1e6);
     }
 
-    private static double deliveries(Tidemark server, int seconds) throws IOException, InterruptedException {
-        Subscribers.Talk talk = new Subscribers.Talk(
-                STREAM + "/subscribe?after=latest", "", "\"id\":\"EVT", Payloads.BYTES, "\"type\":\"hello\"");
-        byte[] batch = Http.request("POST", STREAM + "/events", "application/x-ndjson", Payloads.lines(FanOut.BATCH));
+    private Turn deliveries(Tidemark server, int subscribers, int seconds) throws IOException, InterruptedException {
+        FanOut fanOut = new FanOut(
+                server.port(), FanOut.talk(STREAM + "/subscribe?after=latest", events), new Times(0, seconds));
+        Ring<byte[]> batches = events.appends(STREAM + "/events", FanOut.BATCH);
         try (Http http = new Http(server.port())) {
-            return new FanOut(server.port(), talk, new Times(0, seconds)).perSecond(SUBSCRIBERS, () -> {
-                Http.Answer unused = http.expect(201, batch);
-            });
+            FanOut.Publisher publisher = () -> {
+                Http.Answer unused = http.expect(201, batches.next());
+            };
+            FanOut.Outcome outcome = fanOut.run(subscribers, publisher, server::cpuSeconds);
+            return new Turn(outcome.cpuMicros(), 1e6 / outcome.perSecond(), 0, 0);
         }
     }
 

@@ -1,7 +1,9 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.OpenLoop;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.system.CpuUse;
 import dev.tidemark.loadtest.system.Deployment;
@@ -32,17 +34,24 @@ final class ClusterAppends {
     /** The same for batches, which each target gets alone. Every producer must have learnt its owner by then. */
     private static final int BATCH_WARM_UPS = 4;
 
-    /** The servers that get a load, and its streams there. */
-    private record Target(String title, Deployment deployment, List<Destination> streams, List<Producers> producers) {
-        static Target of(String title, Deployment deployment, List<Destination> streams) {
+    /** The servers that get a load, its streams there, and the single appends and the producers of each stream. */
+    private record Target(
+            String title,
+            Deployment deployment,
+            List<Destination> streams,
+            List<Ring<byte[]>> appends,
+            List<Producers> producers) {
+        static Target of(String title, Deployment deployment, List<Destination> streams, Events events) {
             List<Producers> producers = IntStream.range(0, STREAMS)
-                    .mapToObj(i -> new Producers("producer-" + i, streams.get(i)))
+                    .mapToObj(i -> new Producers("producer-" + i, streams.get(i), events))
                     .toList();
-            return new Target(title, deployment, streams, producers);
+            List<Ring<byte[]>> appends =
+                    streams.stream().map(stream -> stream.appends(events, 1)).toList();
+            return new Target(title, deployment, streams, appends, producers);
         }
 
         Target named(String other) {
-            return new Target(other, deployment, streams, producers);
+            return new Target(other, deployment, streams, appends, producers);
         }
     }
 
@@ -63,20 +72,22 @@ final class ClusterAppends {
 
     ClusterAppends(CompareOptions options, Deployment apart, Deployment cluster) throws IOException {
         this.options = options;
-        singles = Target.of("three single servers", apart, ordinaryStreams(apart));
+        Events events = options.payload();
+        singles = Target.of("three single servers", apart, ordinaryStreams(apart), events);
         control = singles.named("control: the same again");
-        ordinary = Target.of("ordinary streams, the owner", cluster, ordinaryStreams(cluster));
+        ordinary = Target.of("ordinary streams, the owner", cluster, ordinaryStreams(cluster), events);
         List<Integer> owners = cluster.createSpread("spread", STREAMS);
         List<Destination> members = IntStream.range(0, STREAMS)
                 .mapToObj(member -> new Destination(owners.get(member), "spread", member))
                 .toList();
-        spread = Target.of("a spread stream, the owner", cluster, members);
+        spread = Target.of("a spread stream, the owner", cluster, members, events);
         forwarded = Target.of(
                 "a spread stream, another node",
                 cluster,
                 members.stream()
                         .map(member -> member.at(cluster.forwardingPort(member.port())))
-                        .toList());
+                        .toList(),
+                events);
     }
 
     /** Makes equally many streams on each server. */
@@ -176,8 +187,7 @@ final class ClusterAppends {
                 HttpConnections.open(lanes.stream().map(Destination::port).toList())) {
             List<OpenLoop.Sender> senders = new ArrayList<>();
             for (int lane = 0; lane < lanes.size(); lane++) {
-                senders.addAll(
-                        connections.part(lane, 1).senders(201, lanes.get(lane).append(1)));
+                senders.addAll(connections.part(lane, 1).senders(201, target.appends.get(lane % STREAMS)));
             }
             CpuUse before = target.deployment.cpuSeconds();
             long events = send(senders, perSecond, seconds);

@@ -1,7 +1,9 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.OpenLoop;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.system.Deployment;
 import dev.tidemark.loadtest.system.RedisCluster;
 import java.io.IOException;
@@ -76,7 +78,7 @@ final class ClusterRun {
                 add(RELAYS, new RelayCosts(options, cluster).run().toString());
             }
             try (Deployment cluster = Deployment.cluster(options.server(), redis, "killed")) {
-                add(KILL, new OwnerKill(cluster).run());
+                add(KILL, new OwnerKill(cluster, options.payload()).run());
             }
         }
         return head + "\n" + SETUP + text;
@@ -104,14 +106,15 @@ final class ClusterRun {
         Table table = new Table("request", "to the owner, p50", "forwarded, p50", "longer");
         List<Destination> pairs = new ArrayList<>();
         streams.forEach(stream -> pairs.addAll(List.of(stream, stream.at(cluster.forwardingPort(stream.port())))));
-        delay(table, pairs, "append of one event", 201, stream -> stream.append(1));
-        delay(table, pairs, "tail of 10", 200, stream -> Http.get(stream.path("tail?n=10")));
+        Events events = options.payload();
+        delay(table, pairs, "append of one event", 201, stream -> stream.appends(events, 1));
+        delay(table, pairs, "tail of 10", 200, stream -> new Ring<>(List.of(Http.get(stream.path("tail?n=10")))));
         return table;
     }
 
     /** @param pairs each stream at its owner, and then at another node; so the requests of both alternate */
     private void delay(
-            Table table, List<Destination> pairs, String title, int status, Function<Destination, byte[]> request)
+            Table table, List<Destination> pairs, String title, int status, Function<Destination, Ring<byte[]>> request)
             throws IOException, InterruptedException {
         List<Histogram> latencies = List.of(new ConcurrentHistogram(3), new ConcurrentHistogram(3));
         try (HttpConnections connections =
@@ -119,10 +122,10 @@ final class ClusterRun {
             List<OpenLoop.Sender> senders = new ArrayList<>();
             for (int i = 0; i < pairs.size(); i++) {
                 Http http = connections.all().get(i);
-                byte[] bytes = request.apply(pairs.get(i));
+                Ring<byte[]> requests = request.apply(pairs.get(i));
                 Histogram own = latencies.get(i % 2);
                 senders.add(startNs -> {
-                    Http.Answer unused = http.expect(status, bytes);
+                    Http.Answer unused = http.expect(status, requests.next());
                     own.recordValue(System.nanoTime() - startNs);
                 });
             }

@@ -1,5 +1,6 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.OpenLoop;
 import dev.tidemark.loadtest.driver.CountingHttpClient;
@@ -123,12 +124,13 @@ final class ClusterTails {
     }
 
     /** Appends to the members in turn, each event in a later millisecond. So the newest events lie on all their nodes. */
-    private static void fill(String stream, List<Integer> owners) throws IOException, InterruptedException {
+    private void fill(String stream, List<Integer> owners) throws IOException, InterruptedException {
+        Events events = options.payload();
         try (HttpConnections connections = HttpConnections.open(owners)) {
             for (int i = 0; i < EVENTS; i++) {
                 int member = i % owners.size();
                 Destination to = new Destination(owners.get(member), stream, owners.size() == 1 ? -1 : member);
-                Http.Answer unused = connections.all().get(member).expect(201, to.append(1));
+                Http.Answer unused = connections.all().get(member).expect(201, to.append(events.numbered(i)));
                 Thread.sleep(1);
             }
         }

@@ -3,13 +3,18 @@ package dev.tidemark.loadtest.compare;
 import dev.tidemark.loadtest.RedisBenchmark;
 import dev.tidemark.loadtest.system.Machine;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
-/** The comparison: each system is started, given the jobs, and stopped, one after the other, in rounds. See README.md. */
+/** The comparison: the systems take turns at each job, in rounds. See README.md. */
 public final class Compare {
     private static final int FAILED_EXIT = 1;
     private static final int USAGE_EXIT = 2;
@@ -21,6 +26,9 @@ public final class Compare {
     /** Systems that failed in a turn. */
     private final Set<String> failures = new TreeSet<>();
 
+    /** Each system runs from its first job to its last, so that a JVM compiles only once. */
+    private final Map<Turn.Contender, Turn> running = new HashMap<>();
+
     private Compare(CompareOptions options) {
         this.options = options;
     }
@@ -31,8 +39,7 @@ public final class Compare {
             return;
         }
         try {
-            new Compare(CompareOptions.parse(arguments))
-                    .run(("loadtest/compare " + String.join(" ", arguments)).trim());
+            new Compare(CompareOptions.parse(arguments)).run(command(arguments));
         } catch (IllegalArgumentException e) {
             System.err.println(e.getMessage() + "\n\n" + CompareOptions.USAGE);
             System.exit(USAGE_EXIT);
@@ -42,12 +49,25 @@ public final class Compare {
         }
     }
 
+    /** The command as the results show it: of the files that it names, only the last part of the path. */
+    static String command(String... arguments) {
+        StringBuilder command = new StringBuilder("loadtest/compare");
+        for (int i = 0; i < arguments.length; i++) {
+            boolean file =
+                    i > 0 && List.of("--old", "--jar", "--samples", "--build").contains(arguments[i - 1]);
+            command.append(' ').append(file ? Path.of(arguments[i]).getFileName() : arguments[i]);
+        }
+        return command.toString();
+    }
+
     private void run(String command) throws IOException, InterruptedException {
         String machine = Machine.description(options.data());
         System.out.println(machine);
-        String head = machine + ", appendfsync " + options.fsyncs().get(0) + ".\n\n```\n" + command + "\n```\n";
+        String head = machine + ", appendfsync " + options.fsyncs().get(0) + ". " + options.aboutPayloads()
+                + "\n\n```\n" + command + "\n```\n";
         switch (options.part()) {
             case "start" -> finish(new StartRun(options).run("## Start and rest\n\n" + head));
+            case "fresh" -> finish(new FreshRun(options).run("## A fresh server\n\n" + head));
             case "archive" -> finish(new ArchiveRun(options).run("## Archive\n\n" + head));
             case "growth" -> finish(new GrowthRun(options).run("## Growth\n\n" + head));
             case "builds" -> finish(new BuildsRun(options).run("## Two builds in turns\n\n" + head));
@@ -55,7 +75,7 @@ public final class Compare {
             case "cluster" -> finish(new ClusterRun(options).run("## Cluster\n\n" + head));
             default -> {
                 compare();
-                System.out.println("\n" + text.tables());
+                System.out.println("\n" + text.tables() + "\n" + new RatiosText(figures).lines());
                 if (options.write() || (options.isWhole() && failures.isEmpty())) {
                     write(text.markdown(machine, command, options));
                 }
@@ -93,12 +113,37 @@ public final class Compare {
                     Side.REDIS_BENCHMARK.title(),
                     "no redis-benchmark on the PATH (Debian: apt-get install redis-tools)");
         }
-        for (int round = 1; round <= options.rounds(); round++) {
-            for (Turn.Contender contender : contenders) {
-                System.out.println("round " + round + " of " + options.rounds() + ": " + contender.system());
-                take(contender);
+        try {
+            for (Job job : options.jobs()) {
+                rounds(job, contenders);
+                stopUnless(contender -> options.jobs().stream()
+                        .anyMatch(later ->
+                                later.compareTo(job) > 0 && contender.jobs().contains(later)));
             }
-            Collections.reverse(contenders);
+        } finally {
+            stopUnless(contender -> false);
+        }
+    }
+
+    private void rounds(Job job, List<Turn.Contender> contenders) throws IOException, InterruptedException {
+        List<Turn.Contender> order = new ArrayList<>(contenders);
+        for (int round = 1; round <= options.rounds(); round++) {
+            for (Turn.Contender contender : order) {
+                if (contender.jobs().contains(job) && !failures.contains(contender.system())) {
+                    System.out.println(
+                            job.word() + ", round " + round + " of " + options.rounds() + ": " + contender.system());
+                    take(contender, job);
+                }
+            }
+            Collections.reverse(order);
+        }
+    }
+
+    private void stopUnless(Predicate<Turn.Contender> needed) throws IOException {
+        for (Turn.Contender contender : List.copyOf(running.keySet())) {
+            if (!needed.test(contender)) {
+                Objects.requireNonNull(running.remove(contender)).close();
+            }
         }
     }
 
@@ -107,21 +152,23 @@ public final class Compare {
         text.leftOut(system, why);
     }
 
-    /** Gives a system its turn. What fails ends the turn and is told with the results; the others go on. */
-    private void take(Turn.Contender contender) throws InterruptedException {
-        try (Turn turn = contender.start().start()) {
-            text.ran(contender.system(), turn.version(), turn.durability());
-            for (Job job : Job.values()) {
-                if (options.jobs().contains(job) && contender.jobs().contains(job)) {
-                    run(contender, turn, job);
-                }
+    /** Gives a system its turn. A system that fails is stopped, and named with the results; the others go on. */
+    private void take(Turn.Contender contender, Job job) throws IOException, InterruptedException {
+        try {
+            Turn turn = running.get(contender);
+            if (turn == null) {
+                turn = contender.start().start();
+                running.put(contender, turn);
+                text.ran(contender.system(), turn.version(), turn.durability());
             }
+            run(contender, turn, job);
         } catch (IOException e) {
             failures.add(contender.system());
             String why = String.valueOf(e.getMessage());
             System.err.println("failed: " + contender.system() + ": " + why);
             text.leftOut(
                     contender.system(), "failed: " + why.lines().findFirst().orElse(""));
+            stopUnless(other -> !other.equals(contender));
         }
     }
 

@@ -1,19 +1,27 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.system.Tidemark;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What to compare, from the command line.
  *
  * @param rounds how often everything is measured; figures are medians over them
  * @param times of one measurement
+ * @param jitSeconds how long a JVM gets a load before it is first measured with it
+ * @param samples directory of the real events
+ * @param payloadNames the events of the loads, of {@link Events#NAMES}
  * @param jobs what the systems are given to do
  * @param peers which systems, as words
  * @param fsyncs settings of {@code appendfsync} that Tidemark and Redis are measured with
@@ -34,6 +42,9 @@ import java.util.Set;
 record CompareOptions(
         int rounds,
         Times times,
+        int jitSeconds,
+        Path samples,
+        List<String> payloadNames,
         Set<Job> jobs,
         List<String> peers,
         List<String> fsyncs,
@@ -50,7 +61,7 @@ record CompareOptions(
         int sustainedSeconds,
         int events,
         boolean write) {
-    static final List<String> PEERS = List.of("tidemark", "redis", "nats", "durable-streams", "kafka");
+    static final List<String> PEERS = List.of("tidemark", "redis", "nats", "durable-streams", "kafka", "disk");
     private static final List<String> FSYNCS = List.of("always", "everysec", "no");
     private static final List<String> DEFAULT_FSYNCS = List.of("always", "everysec");
 
@@ -61,6 +72,9 @@ record CompareOptions(
         defaults.put("rounds", "3");
         defaults.put("seconds", "5");
         defaults.put("warm-up", "3");
+        defaults.put("jit", "10");
+        defaults.put("samples", System.getenv().getOrDefault("LOADTEST_SAMPLES", ""));
+        defaults.put("payloads", String.join(",", Events.NAMES));
         defaults.put("jobs", Job.words());
         defaults.put("peers", String.join(",", PEERS));
         defaults.put("fsync", String.join(",", DEFAULT_FSYNCS));
@@ -84,12 +98,17 @@ record CompareOptions(
               --rounds 3             everything is measured so often; figures are medians
               --seconds 5            length of a measurement
               --warm-up 3            seconds before it counts
-              --quick                only to try a run: --rounds 1 --seconds 1 --warm-up 1
+              --jit 10               seconds that a JVM gets each load before it is first measured; 30 with --builds and --access
+              --quick                only to try a run: --rounds 1 --seconds 1 --warm-up 1 --jit 1
+              --payloads LIST        of quakes,flights,random; batches and sizes are measured with each, all else with the first
+              --samples DIR          has quakes.ndjson and flights.ndjson; default $LOADTEST_SAMPLES, or else they are fetched
               --jobs LIST            of %s
               --peers LIST           of %s
               --fsync LIST           of always, everysec, no: appendfsync of Tidemark's Redis and of Redis; default always,everysec
+                                     with always alone, NATS and Kafka run only with an fsync before each acknowledgement
               --data DIR             where the systems' directories are made; not on a tmpfs, where fsync is free
               --jar FILE             Tidemark; default target/tidemark.jar
+              --old FILE             an older build: a peer for appends, with a control, and in --archive, --fresh and --builds
               --jvm "ARGUMENTS"      for Tidemark's JVM
               --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
@@ -98,7 +117,8 @@ record CompareOptions(
 
             Other runs, each of which writes its own part with --write:
               --start                time to ready with --streams 1000 on disk, and CPU of an idle server
-              --archive              fold rate, a sustained run of --sustained 300 seconds, reads of an archive of --events 10000000
+              --fresh                rate of a server that has just started, in as many periods of 3 s as --jit says
+              --archive              bytes an event in archive and tier, fold rate, reads of --events 10000000, a run of --sustained 300 seconds
               --builds               CPU time, rate and latency of --jar beside those of an older build, --old FILE, in turns; --rounds 3 are six pairs
               --access               CPU time of servers without access control, with tokens and with TLS, in turns
               --cluster              three nodes: CPU time beside three single servers, spread streams, forwarding and relays, in turns; --seconds is 2
@@ -111,6 +131,9 @@ record CompareOptions(
         if (List.of(arguments).contains("--cluster")) {
             values.put("seconds", "2"); // because that run has many turns
         }
+        if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
+            values.put("jit", "30"); // because those runs look for small differences
+        }
         boolean write = false;
         String part = ResultsFile.COMPARISON;
         for (int i = 0; i < arguments.length; i++) {
@@ -119,7 +142,7 @@ record CompareOptions(
                 continue;
             }
             if (arguments[i].equals("--quick")) {
-                values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1"));
+                values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1", "jit", "1"));
                 continue;
             }
             if (ResultsFile.PARTS.stream().map("--"::concat).anyMatch(arguments[i]::equals)) {
@@ -144,9 +167,14 @@ record CompareOptions(
         if (part.equals("builds") && old.isEmpty()) {
             throw new IllegalArgumentException("--builds needs --old FILE, the jar of the older build");
         }
+        Path build = Path.of(value(values, "build")).toAbsolutePath();
+        String samples = value(values, "samples");
         return new CompareOptions(
                 atLeastOne(values, "rounds"),
                 new Times(atLeastOne(values, "warm-up"), atLeastOne(values, "seconds")),
+                atLeastOne(values, "jit"),
+                samples.isEmpty() ? build.resolve("samples") : Path.of(samples),
+                words(values, "payloads", Events.NAMES),
                 Job.parse(value(values, "jobs")),
                 words(values, "peers", PEERS),
                 words(values, "fsync", FSYNCS),
@@ -155,7 +183,7 @@ record CompareOptions(
                 Path.of(value(values, "data")).toAbsolutePath(),
                 arguments(value(values, "jvm")),
                 arguments(value(values, "server")),
-                Path.of(value(values, "build")).toAbsolutePath(),
+                build,
                 Path.of(value(values, "results")),
                 part,
                 atLeastOne(values, "streams"),
@@ -224,8 +252,41 @@ record CompareOptions(
         return new Tidemark.Start(jar, data, jvm, serverArguments, all);
     }
 
+    /** A p99 depends on rare stalls, so the latency of appends is measured for longer than a rate. */
+    int latencySeconds() {
+        return 2 * times.seconds();
+    }
+
+    boolean hasOld() {
+        return !old.equals(jar);
+    }
+
+    /** Reads the events of all payloads. */
+    List<Events> payloads() throws IOException {
+        List<Events> payloads = new ArrayList<>();
+        for (String name : payloadNames) {
+            payloads.add(Events.named(name, samples));
+        }
+        return payloads;
+    }
+
+    /** Reads the events of the first payload. */
+    Events payload() throws IOException {
+        return Events.named(payloadNames.get(0), samples);
+    }
+
+    /** A sentence for the results. */
+    String aboutPayloads() throws IOException {
+        return payloads().stream()
+                .map(events -> String.format(Locale.ROOT, "%s (%.0f B)", events.name(), events.bytesMean()))
+                .collect(Collectors.joining(", ", "Events: ", "; the first, unless a figure names another."));
+    }
+
     /** Whether nothing was left out. */
     boolean isWhole() {
-        return jobs.size() == Job.values().length && peers.containsAll(PEERS) && fsyncs.containsAll(DEFAULT_FSYNCS);
+        return jobs.size() == Job.values().length
+                && peers.containsAll(PEERS)
+                && fsyncs.containsAll(DEFAULT_FSYNCS)
+                && payloadNames.equals(Events.NAMES);
     }
 }

@@ -1,6 +1,8 @@
 package dev.tidemark.loadtest.compare;
 
+import java.io.IOException;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,11 +32,13 @@ final class ComparisonText {
     }
 
     /** @param command the command that was run */
-    String markdown(String machine, String command, CompareOptions options) {
+    String markdown(String machine, String command, CompareOptions options) throws IOException {
         return "## Side by side\n\n" + machine + ". Figures are medians of " + options.rounds()
                 + " rounds, with the lowest and highest in brackets. A measurement takes "
-                + options.times().seconds() + " s after " + options.times().warmUpSeconds() + " s of warm-up.\n\n"
-                + "```\n" + command + "\n```\n\n" + systems() + "\n" + tables();
+                + options.times().seconds() + " s after " + options.times().warmUpSeconds() + " s of warm-up. "
+                + options.aboutPayloads() + "\n\n"
+                + "```\n" + command + "\n```\n\n" + systems() + "\n" + tables() + "\n"
+                + new RatiosText(figures).lines();
     }
 
     private String systems() {
@@ -61,10 +65,9 @@ final class ComparisonText {
                 .toList();
         List<String> names = keys.stream().map(Figures.Key::system).distinct().toList();
         List<String> measures = keys.stream()
-                .map(Figures.Key::measure)
+                .sorted(Comparator.comparing(Figures.Key::measure))
+                .map(Figures.Key::title)
                 .distinct()
-                .sorted()
-                .map(Measure::title)
                 .toList();
         boolean systemsDown = names.size() >= measures.size();
         List<String> columns = systemsDown ? measures : names;
@@ -82,7 +85,7 @@ final class ComparisonText {
     /** The figure whose system and measure have these titles; empty if that wasn't measured. */
     private String cell(List<Figures.Key> keys, Set<String> titles) {
         return keys.stream()
-                .filter(key -> titles.equals(Set.of(key.system(), key.measure().title())))
+                .filter(key -> titles.equals(Set.of(key.system(), key.title())))
                 .map(this::shown)
                 .findFirst()
                 .orElse("");

@@ -13,36 +13,41 @@ import java.util.Map;
 
 /** The systems that can be compared. */
 record Contenders(CompareOptions options) {
-    /** NATS and Kafka run with their own defaults, and with each event forced to disk before it is acknowledged. */
-    private static final List<String> PEER_FSYNCS = List.of("", "always");
-
     /** Those that the options ask for and that have something to do; some may miss what they need. */
     List<Contender> wanted() {
         List<Contender> all = new ArrayList<>();
         for (String fsync : options.fsyncs()) {
-            all.add(tidemark(fsync));
+            all.add(tidemark(Side.TIDEMARK, fsync));
+            if (options.hasOld()) {
+                all.add(tidemark(Side.OLDER, fsync));
+                all.add(tidemark(Side.OLDER_AGAIN, fsync));
+            }
             all.add(redis(fsync));
         }
-        for (String fsync : PEER_FSYNCS) {
+        // NATS and Kafka run with their own defaults only beside a Tidemark that doesn't force either.
+        for (String fsync : options.fsyncs().equals(List.of("always")) ? List.of("always") : List.of("", "always")) {
             all.add(nats(fsync));
             all.add(kafka(fsync));
         }
         all.add(durableStreams());
+        all.add(new Contender("disk", Side.DISK.title(), "", Job.APPENDS, "", () -> new DiskTurn(options)));
         return all.stream()
                 .filter(each -> options.peers().contains(each.word()))
                 .filter(each -> each.jobs().stream().anyMatch(options.jobs()::contains))
                 .toList();
     }
 
-    private Contender tidemark(String fsync) {
-        Tidemark.Start start = options.server(fsync, Map.of());
+    private Contender tidemark(Side side, String fsync) {
+        boolean own = side == Side.TIDEMARK;
+        Tidemark.Start start =
+                options.build(own ? options.jar() : options.old()).with(Map.of("TIDEMARK_REDIS_FSYNC", fsync));
         return new Contender(
                 "tidemark",
-                "Tidemark",
+                side.title(),
                 fsync,
-                TidemarkTurn.JOBS,
+                own ? TidemarkTurn.JOBS : Job.APPENDS,
                 "",
-                () -> new TidemarkTurn(Tidemark.start(start), fsync, options.times()));
+                () -> new TidemarkTurn(Tidemark.start(start), side, fsync, options));
     }
 
     private Contender redis(String fsync) {
@@ -52,7 +57,7 @@ record Contenders(CompareOptions options) {
                 fsync,
                 RedisTurn.JOBS,
                 "",
-                () -> new RedisTurn(RedisServer.start(options.jar(), options.data(), fsync), fsync, options.times()));
+                () -> new RedisTurn(RedisServer.start(options.jar(), options.data(), fsync), fsync, options));
     }
 
     private Contender nats(String fsync) {
@@ -60,9 +65,9 @@ record Contenders(CompareOptions options) {
                 "nats",
                 "NATS JetStream",
                 fsync,
-                fsync.isEmpty() ? NatsTurn.JOBS : NatsTurn.APPENDS,
+                fsync.isEmpty() ? NatsTurn.JOBS : Job.APPENDS,
                 NatsServer.missing(!fsync.isEmpty()),
-                () -> new NatsTurn(NatsServer.start(options.data(), !fsync.isEmpty()), fsync, options.times()));
+                () -> new NatsTurn(NatsServer.start(options.data(), !fsync.isEmpty()), fsync, options));
     }
 
     private Contender durableStreams() {
@@ -71,10 +76,10 @@ record Contenders(CompareOptions options) {
                 "durable-streams",
                 "Durable Streams (Node)",
                 "",
-                DurableStreamsTurn.JOBS,
+                Job.APPENDS,
                 DurableStreamsServer.missing(installed),
                 () -> new DurableStreamsTurn(
-                        DurableStreamsServer.start(installed, options.data()), installed, options.times()));
+                        DurableStreamsServer.start(installed, options.data()), installed, options));
     }
 
     private Contender kafka(String fsync) {
@@ -85,7 +90,6 @@ record Contenders(CompareOptions options) {
                 fsync,
                 KafkaTurn.JOBS,
                 KafkaServer.missing(classPath),
-                () -> new KafkaTurn(
-                        KafkaServer.start(classPath, options.data(), !fsync.isEmpty()), fsync, options.times()));
+                () -> new KafkaTurn(KafkaServer.start(classPath, options.data(), !fsync.isEmpty()), fsync, options));
     }
 }

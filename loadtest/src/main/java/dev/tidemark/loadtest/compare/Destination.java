@@ -1,7 +1,8 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 
 /**
  * A stream, and the server that gets the requests for it.
@@ -21,8 +22,17 @@ record Destination(int port, String stream, int member) {
         return "/v1/streams/" + stream + "/" + route;
     }
 
-    byte[] append(int events) {
-        String path = path("events") + (member < 0 ? "" : "?member=" + member);
-        return Http.request("POST", path, "application/x-ndjson", Payloads.lines(events));
+    /** Requests that append batches of that size. */
+    Ring<byte[]> appends(Events events, int size) {
+        return events.appends(appendPath(), size);
+    }
+
+    /** A request that appends one event. */
+    byte[] append(byte[] event) {
+        return Http.request("POST", appendPath(), "application/json", event);
+    }
+
+    private String appendPath() {
+        return path("events") + (member < 0 ? "" : "?member=" + member);
     }
 }

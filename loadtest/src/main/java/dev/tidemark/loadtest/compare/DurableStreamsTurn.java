@@ -1,36 +1,31 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.driver.HttpAnswers;
 import dev.tidemark.loadtest.system.DurableStreamsServer;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** The Durable Streams server for Node, over HTTP. */
 final class DurableStreamsTurn implements Turn {
-    static final Set<Job> JOBS = EnumSet.of(Job.APPEND_BATCHES, Job.APPEND_SINGLE);
-
     private static final String JSON = "application/json";
-    private static final int BATCH = 500;
-    private static final int BATCH_CONNECTIONS = 4;
-    private static final int SINGLE_CONNECTIONS = 64;
 
     private final DurableStreamsServer server;
     private final Path installed;
-    private final Times times;
+    private final CompareOptions options;
+    private final Set<Job> begun = EnumSet.noneOf(Job.class);
 
     /** @param installed directory in which npm has installed the server */
-    DurableStreamsTurn(DurableStreamsServer server, Path installed, Times times) {
+    DurableStreamsTurn(DurableStreamsServer server, Path installed, CompareOptions options) {
         this.server = server;
         this.installed = installed;
-        this.times = times;
+        this.options = options;
     }
 
     @Override
@@ -44,40 +39,35 @@ final class DurableStreamsTurn implements Turn {
     }
 
     @Override
-    public void run(Job job, Figures figures) throws IOException {
+    public void run(Job job, Figures figures) throws IOException, InterruptedException {
         String path = "/v1/stream/" + job.word();
-        try (Http http = new Http(server.port())) {
-            // The stream's type is that of the body, which is empty: an array without events.
-            Http.Answer unused = http.expect(201, Http.request("PUT", path, JSON, text("[]")));
+        if (begun.add(job)) {
+            try (Http http = new Http(server.port())) {
+                // The stream's type is that of the body, which is empty: an array without events.
+                Http.Answer unused = http.expect(201, Http.request("PUT", path, JSON, Events.bytes("[]")));
+            }
+            // Node compiles sooner than a JVM.
+            Meter.Rate unused = load(path, job, options.payload()).run(new Times(0, (options.jitSeconds() + 2) / 3));
         }
-        if (job == Job.APPEND_BATCHES) {
-            String events =
-                    IntStream.range(0, BATCH).mapToObj(Payloads::event).collect(Collectors.joining(",", "[", "]"));
-            figures.add(
-                    key(Measure.APPEND_BATCHES),
-                    "closed loop, " + BATCH_CONNECTIONS + " connections, JSON arrays",
-                    closedLoop(path, events, BATCH, BATCH_CONNECTIONS));
-        } else {
-            figures.add(
-                    key(Measure.APPEND_SINGLE),
-                    "closed loop, " + SINGLE_CONNECTIONS + " connections, JSON",
-                    closedLoop(path, Payloads.event(0), 1, SINGLE_CONNECTIONS));
+        Meter meter = new Meter(List.of(server.pid()), server.directory(), () -> {});
+        String method =
+                "closed loop, " + job.connections() + " connections, " + (job.batch() == 1 ? "JSON" : "JSON arrays");
+        for (Events events : job.of(options.payloads())) {
+            meter.measure(
+                    figures,
+                    job.key(Side.DURABLE_STREAMS, "", events),
+                    method,
+                    options.times(),
+                    load(path, job, events));
         }
     }
 
-    private double closedLoop(String path, String body, int events, int connections) throws IOException {
-        byte[] request = Http.request("POST", path, JSON, text(body));
-        ClosedLoop loop =
-                new ClosedLoop(server.port(), ClosedLoop.Request.of(request, 1, events), () -> new HttpAnswers(204));
-        return loop.run(connections, times.warmUpSeconds(), times.seconds()).perSecond();
-    }
-
-    private static byte[] text(String body) {
-        return body.getBytes(StandardCharsets.UTF_8);
-    }
-
-    private static Figures.Key key(Measure measure) {
-        return new Figures.Key(measure, Side.DURABLE_STREAMS, "");
+    private Meter.Load load(String path, Job job, Events events) {
+        Ring<byte[]> requests = events.batches(job.batch())
+                .map(batch -> batch.size() == 1 ? batch.get(0) : "[" + String.join(",", batch) + "]")
+                .map(body -> Http.request("POST", path, JSON, Events.bytes(body)));
+        ClosedLoop.Request request = ClosedLoop.Request.inTurn(requests, 1, job.batch());
+        return Meter.load(new ClosedLoop(server.port(), request, () -> new HttpAnswers(204)), job.connections());
     }
 
     @Override

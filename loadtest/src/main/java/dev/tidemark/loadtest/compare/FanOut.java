@@ -1,5 +1,6 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.driver.Subscribers;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -22,9 +23,27 @@ record FanOut(int port, Subscribers.Talk talk, Times times) {
                 + WINDOW + " ahead of the slowest";
     }
 
+    /** Reads the seconds of CPU time that a system has used. */
+    interface Cpu {
+        double seconds() throws IOException;
+    }
+
+    /** @param cpuMicros for each delivery; connecting the subscribers isn't part of it */
+    record Outcome(double perSecond, double cpuMicros) {}
+
+    /** How subscribers of a stream of Tidemark talk, which begin with its next event. */
+    static Subscribers.Talk talk(String subscribePath, Events events) {
+        return new Subscribers.Talk(subscribePath, "", "\"id\":\"EVT", events.bytesMin(), "\"type\":\"hello\"");
+    }
+
     /** Deliveries a second to all subscribers together. */
     double perSecond(int count, Publisher publisher) throws IOException, InterruptedException {
+        return run(count, publisher, () -> 0).perSecond();
+    }
+
+    Outcome run(int count, Publisher publisher, Cpu cpu) throws IOException, InterruptedException {
         try (Subscribers subscribers = Subscribers.open(port, count, talk)) {
+            double cpuBefore = cpu.seconds();
             long countsFrom = System.nanoTime() + TimeUnit.SECONDS.toNanos(times.warmUpSeconds());
             long published = publishUntil(countsFrom, 0, publisher, subscribers);
             long totalFrom = subscribers.total();
@@ -37,7 +56,7 @@ record FanOut(int port, Subscribers.Talk talk, Times times) {
             if (extra != 0) {
                 throw new IOException(extra + " deliveries more than events times subscribers");
             }
-            return perSecond;
+            return new Outcome(perSecond, (cpu.seconds() - cpuBefore) * 1e6 / subscribers.total());
         }
     }
 

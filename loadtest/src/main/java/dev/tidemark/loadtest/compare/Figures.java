@@ -16,8 +16,25 @@ final class Figures {
      * What a figure is of.
      *
      * @param fsync {@code appendfsync} of the system's Redis; empty where there is none
+     * @param payload name of the events; empty for a measure that is only taken with the first payload
      */
-    record Key(Measure measure, Side side, String fsync) {
+    record Key(Measure measure, Side side, String fsync, String payload) {
+        Key(Measure measure, Side side, String fsync) {
+            this(measure, side, fsync, "");
+        }
+
+        Key of(Measure other) {
+            return new Key(other, side, fsync, payload);
+        }
+
+        Key of(Side other) {
+            return new Key(measure, other, fsync, payload);
+        }
+
+        String title() {
+            return payload.isEmpty() ? measure.title() : measure.title() + ", " + payload;
+        }
+
         String system() {
             return fsync.isEmpty() ? side.title() : side.title() + ", " + fsync;
         }
@@ -30,7 +47,7 @@ final class Figures {
         rounds.computeIfAbsent(key, none -> new ArrayList<>()).add(value);
         System.out.printf(
                 "    %-58s %-30s %s (%s)%n",
-                key.measure().title(), key.system(), key.measure().unit().shown(value), method);
+                key.title(), key.system(), key.measure().unit().shown(value), method);
     }
 
     /** Notes a percentile of one round's latencies in nanoseconds, as milliseconds. */

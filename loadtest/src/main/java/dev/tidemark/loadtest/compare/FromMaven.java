@@ -35,7 +35,7 @@ public final class FromMaven {
                 .map(word -> JOBS.getOrDefault(word, word))
                 .collect(Collectors.joining(","));
         List<String> arguments = new ArrayList<>(List.of("--peers", "tidemark,redis", "--jobs", jobs));
-        for (String name : List.of("jar", "rounds", "seconds", "data")) {
+        for (String name : List.of("jar", "rounds", "seconds", "data", "build")) {
             if (properties.containsKey(name)) {
                 arguments.addAll(List.of("--" + name, properties.getProperty(name)));
             }

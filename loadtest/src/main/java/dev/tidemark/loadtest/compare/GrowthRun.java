@@ -1,7 +1,8 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.driver.HttpAnswers;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
@@ -26,19 +28,21 @@ final class GrowthRun {
     private static final int STREAM_WARM_UPS = 3;
 
     private static final int BATCH = 100;
-    private static final int FILL_BATCH = 500;
+
     private static final int DIGITS = 5;
     private static final int TAIL_N = 100;
     private static final int BESIDE_PER_SECOND = 100;
     private static final double NS_PER_MS = 1e6;
     private static final String SETTINGS = "{\"live_max_events\":1000}";
-    private static final String NDJSON = "application/x-ndjson";
+
     private static final String STREAM = "growth";
 
     private final CompareOptions options;
     private final Path plots;
+    private final Events events;
 
-    GrowthRun(CompareOptions options) {
+    GrowthRun(CompareOptions options) throws IOException {
+        events = options.payload();
         this.options = options;
         this.plots = options.results().resolveSibling("results");
     }
@@ -78,12 +82,12 @@ final class GrowthRun {
         return String.format(Locale.ROOT, "growth-%0" + DIGITS + "d", number);
     }
 
-    private static byte[] batch(String stream, int events) {
-        return Http.request("POST", "/v1/streams/" + stream + "/events", NDJSON, Payloads.lines(events));
+    private static String path(String stream) {
+        return "/v1/streams/" + stream + "/events";
     }
 
     /** Makes the streams by appending an event to each. */
-    private static void appendToEach(int port, int count) throws IOException, InterruptedException {
+    private void appendToEach(int port, int count) throws IOException, InterruptedException {
         List<Integer> firsts = new ArrayList<>();
         for (int i = 0; i < Math.min(count, MAKING_CONNECTIONS); i++) {
             firsts.add(i);
@@ -91,16 +95,19 @@ final class GrowthRun {
         Throughput.onThreads(firsts, first -> {
             try (Http http = new Http(port)) {
                 for (int i = first; i < count; i += MAKING_CONNECTIONS) {
-                    Http.Answer unused = http.expect(201, batch(name(i), 1));
+                    Http.Answer unused = http.expect(
+                            201, Http.request("POST", path(name(i)), "application/json", Events.bytes(events.at(i))));
                 }
             }
         });
     }
 
     /** A connection that goes through its share of the streams: their number is written into the request before it is sent. */
-    private static ClosedLoop.Talk inTurn(int connection, int count) {
-        byte[] request = batch(name(0), BATCH);
-        int digitsEnd = new String(request, StandardCharsets.ISO_8859_1).indexOf("/events");
+    private ClosedLoop.Talk inTurn(int connection, int count) {
+        List<byte[]> requests =
+                new ArrayList<>(events.appends(path(name(0)), BATCH).all());
+        Collections.rotate(requests, connection * requests.size() / CONNECTIONS);
+        int digitsEnd = new String(requests.get(0), StandardCharsets.ISO_8859_1).indexOf("/events");
         int[] next = {connection};
         ClosedLoop.Change change = bytes -> {
             int number = next[0] % count;
@@ -111,7 +118,10 @@ final class GrowthRun {
             next[0] = (next[0] + CONNECTIONS) % Math.max(count, CONNECTIONS);
         };
         return new ClosedLoop.Talk(
-                ByteBuffer.allocate(0), ClosedLoop.Request.of(request, 1, BATCH), new HttpAnswers(201), change);
+                ByteBuffer.allocate(0),
+                ClosedLoop.Request.inTurn(new Ring<>(requests), 1, BATCH),
+                new HttpAnswers(201),
+                change);
     }
 
     /** Latency of tails by number of events in the archive. */
@@ -123,7 +133,7 @@ final class GrowthRun {
             server.putStream(STREAM, SETTINGS);
             long there = 0;
             for (long size = ARCHIVE_EVENTS_MIN; size <= options.events(); size *= 10) {
-                fill(server.port(), size - there);
+                fill(server, size - there);
                 there = size;
                 row(table, size, tails(server.port(), 0), p50, p99);
             }
@@ -134,28 +144,14 @@ final class GrowthRun {
                 + "\n![tail latency by size of the archive](results/growth-archive.svg)\n";
     }
 
-    private static void fill(int port, long events) throws IOException, InterruptedException {
-        List<Long> shares = new ArrayList<>();
-        for (int i = 0; i < CONNECTIONS; i++) {
-            shares.add(events / CONNECTIONS);
-        }
-        byte[] batch = batch(STREAM, FILL_BATCH);
-        Throughput.onThreads(shares, share -> {
-            try (Http http = new Http(port)) {
-                for (long appended = 0; appended < share; appended += FILL_BATCH) {
-                    Http.Answer unused = http.expect(201, batch);
-                }
-            }
-        });
-        try (Http http = new Http(port)) {
-            Http.Answer unused = http.send(
-                    Http.request("POST", "/v1/streams/" + STREAM + "/fold", "application/json", new byte[] {'{', '}'}));
-        }
+    private void fill(Tidemark server, long count) throws IOException, InterruptedException {
+        ArchiveRun.append(server, STREAM, events, Math.toIntExact(count), CONNECTIONS);
+        server.fold(STREAM);
     }
 
     private Histogram tails(int port, int besidePerSecond) throws IOException, InterruptedException {
         TidemarkLatencies latencies =
-                new TidemarkLatencies(port, STREAM, options.times().seconds());
+                new TidemarkLatencies(port, STREAM, events, options.times().seconds());
         Histogram warmUp = latencies.ofTails(TAIL_N, besidePerSecond);
         warmUp.reset();
         return latencies.ofTails(TAIL_N, besidePerSecond);
@@ -187,15 +183,10 @@ final class GrowthRun {
         Table table = new Table("subscribers", "p50", "p99");
         List<LineChart.Point> p50 = new ArrayList<>();
         List<LineChart.Point> p99 = new ArrayList<>();
-        Subscribers.Talk talk = new Subscribers.Talk(
-                "/v1/streams/" + STREAM + "/subscribe?after=latest",
-                "",
-                "\"id\":\"EVT",
-                Payloads.BYTES,
-                "\"type\":\"hello\"");
+        Subscribers.Talk talk = FanOut.talk("/v1/streams/" + STREAM + "/subscribe?after=latest", events);
         try (Tidemark server = Tidemark.start(options.server())) {
             server.putStream(STREAM, SETTINGS);
-            fill(server.port(), ARCHIVE_EVENTS_MIN);
+            fill(server, ARCHIVE_EVENTS_MIN);
             for (int count : SUBSCRIBER_COUNTS) {
                 try (Subscribers subscribers = Subscribers.open(server.port(), count, talk)) {
                     row(table, count, tails(server.port(), BESIDE_PER_SECOND), p50, p99);

@@ -2,6 +2,7 @@ package dev.tidemark.loadtest.compare;
 
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.OpenLoop;
+import dev.tidemark.loadtest.Ring;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,10 +43,15 @@ record HttpConnections(List<Http> all) implements AutoCloseable {
 
     /** One that sends the request over each connection and insists on the status. */
     List<OpenLoop.Sender> senders(int status, byte[] request) {
+        return senders(status, new Ring<>(List.of(request)));
+    }
+
+    /** The same with requests that the connections take in turn. */
+    List<OpenLoop.Sender> senders(int status, Ring<byte[]> requests) {
         List<OpenLoop.Sender> senders = new ArrayList<>();
         for (Http http : all) {
             senders.add(startNs -> {
-                Http.Answer unused = http.expect(status, request);
+                Http.Answer unused = http.expect(status, requests.next());
             });
         }
         return senders;

@@ -1,7 +1,9 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -15,6 +17,36 @@ enum Job {
     SUBSCRIBE,
     FAN_OUT,
     DEEP_TAILS;
+
+    /** The jobs whose figure is a rate of appends. */
+    static final Set<Job> APPENDS = Set.of(APPEND_BATCHES, APPEND_SINGLE);
+
+    /** Events in a batch. */
+    static final int BATCH = 500;
+
+    /** The rate at which the latency of {@link #SUBSCRIBE} is measured. */
+    static final int SUBSCRIBE_PER_SECOND = 5_000;
+
+    /** Events that are appended at once. */
+    int batch() {
+        return this == APPEND_BATCHES ? BATCH : 1;
+    }
+
+    /** Of its closed loop. */
+    int connections() {
+        return this == APPEND_BATCHES ? 4 : this == APPEND_SINGLE ? 64 : 16;
+    }
+
+    /** Batches are measured with all payloads, and other jobs with the first. */
+    List<Events> of(List<Events> payloads) {
+        return this == APPEND_BATCHES ? payloads : payloads.subList(0, 1);
+    }
+
+    /** Of the rate of one of the {@link #APPENDS}. */
+    Figures.Key key(Side side, String fsync, Events events) {
+        return new Figures.Key(
+                this == APPEND_BATCHES ? Measure.APPEND_BATCHES : Measure.APPEND_SINGLE, side, fsync, events.name());
+    }
 
     /** As it is written in the command's options, such as {@code append-batches}. */
     String word() {

@@ -1,6 +1,7 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.Throughput;
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
@@ -12,28 +13,26 @@ import io.nats.client.api.StorageType;
 import io.nats.client.api.StreamConfiguration;
 import io.nats.client.api.StreamInfo;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** NATS's own Java client at work on one stream, whose only subject has its name. */
 final class NatsClient {
-    private static final byte[] EVENT = Payloads.event(0).getBytes(StandardCharsets.UTF_8);
 
     private static final Pattern JAR = Pattern.compile("jnats-([0-9.]+)\\.jar");
 
     private final String url;
     private final String stream;
     private final Times times;
+    private final Ring<byte[]> events;
 
-    NatsClient(int port, String stream, Times times) {
+    NatsClient(int port, String stream, Times times, Events events) {
+        this.events = events.batches(1).map(one -> Events.bytes(one.get(0)));
         this.url = "nats://127.0.0.1:" + port;
         this.stream = stream;
         this.times = times;
@@ -62,30 +61,7 @@ final class NatsClient {
 
     /** Something done for each of several publishers, each on a thread of its own. */
     private interface Publisher {
-        void publish(JetStream stream, Clock clock) throws IOException, InterruptedException;
-    }
-
-    /** Counts what is acknowledged within the time that counts. Any thread. */
-    private static final class Clock {
-        private final long countsFrom;
-        private final long end;
-        private final AtomicLong acknowledged = new AtomicLong();
-
-        Clock(Times times) {
-            countsFrom = System.nanoTime() + TimeUnit.SECONDS.toNanos(times.warmUpSeconds());
-            end = countsFrom + TimeUnit.SECONDS.toNanos(times.seconds());
-        }
-
-        boolean isOver() {
-            return System.nanoTime() - end >= 0;
-        }
-
-        void acknowledged() {
-            long now = System.nanoTime();
-            if (now - countsFrom >= 0 && now - end < 0) {
-                long unused = acknowledged.incrementAndGet();
-            }
-        }
+        void publish(JetStream stream, Tally tally) throws IOException, InterruptedException;
     }
 
     private double run(int publishers, int connections, Publisher publisher) throws IOException, InterruptedException {
@@ -98,9 +74,9 @@ final class NatsClient {
             for (int i = 0; i < publishers; i++) {
                 streams.add(open.get(i % connections).jetStream());
             }
-            Clock clock = new Clock(times);
-            Throughput.onThreads(streams, each -> publisher.publish(each, clock));
-            return (double) clock.acknowledged.get() / times.seconds();
+            Tally tally = new Tally(times);
+            Throughput.onThreads(streams, each -> publisher.publish(each, tally));
+            return tally.rate().perSecond();
         } finally {
             for (Connection connection : open) {
                 connection.close();
@@ -110,31 +86,31 @@ final class NatsClient {
 
     /** Events a second, each published when the one before it is acknowledged to its thread. */
     double publish(int threads, int connections) throws IOException, InterruptedException {
-        return run(threads, connections, (jetStream, clock) -> {
-            while (!clock.isOver()) {
+        return run(threads, connections, (jetStream, tally) -> {
+            while (!tally.isOver()) {
                 try {
-                    PublishAck unused = jetStream.publish(stream, EVENT);
+                    PublishAck unused = jetStream.publish(stream, events.next());
                 } catch (JetStreamApiException e) {
                     throw new IOException("JetStream refused an event", e);
                 }
-                clock.acknowledged();
+                tally.acknowledged(1);
             }
         });
     }
 
     /** Events a second, with so many not yet acknowledged on each connection. */
     double publishAsync(int connections, int inFlight) throws IOException, InterruptedException {
-        return run(connections, connections, (jetStream, clock) -> {
+        return run(connections, connections, (jetStream, tally) -> {
             Semaphore free = new Semaphore(inFlight);
             AtomicReference<Throwable> failure = new AtomicReference<>();
-            while (!clock.isOver() && failure.get() == null) {
+            while (!tally.isOver() && failure.get() == null) {
                 free.acquire();
                 CompletableFuture<PublishAck> unused = jetStream
-                        .publishAsync(stream, EVENT)
+                        .publishAsync(stream, events.next())
                         .whenComplete((ack, error) -> {
                             free.release();
                             if (error == null) {
-                                clock.acknowledged();
+                                tally.acknowledged(1);
                             } else {
                                 failure.set(error);
                             }

@@ -9,7 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** Publishes the same batch to JetStream again and again over one blocking connection. One thread. */
+/** Publishes batches to JetStream over one blocking connection. One thread. */
 final class NatsPublisher implements AutoCloseable {
     private static final int READ_BYTES = 64 << 10;
 
@@ -31,9 +31,9 @@ final class NatsPublisher implements AutoCloseable {
         }
     }
 
-    /** Publishes the batch and waits until all of it is acknowledged. */
+    /** Publishes the next batch and waits until all of it is acknowledged. */
     void publish() throws IOException {
-        write(batch.bytes());
+        write(batch.next());
         int missing = batch.answers();
         while (missing > 0) {
             if (channel.read(read.clear()) < 0) {

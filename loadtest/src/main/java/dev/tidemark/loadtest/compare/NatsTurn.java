@@ -1,34 +1,35 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.driver.NatsAnswers;
 import dev.tidemark.loadtest.driver.Subscribers;
 import dev.tidemark.loadtest.system.NatsServer;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** NATS JetStream with its stream in a file: by its own Java client, and by the driver that Tidemark is measured with. */
 final class NatsTurn implements Turn {
-    static final Set<Job> APPENDS = EnumSet.of(Job.APPEND_BATCHES, Job.APPEND_SINGLE);
     static final Set<Job> JOBS = EnumSet.of(Job.APPEND_BATCHES, Job.APPEND_SINGLE, Job.FAN_OUT);
 
-    private static final int BATCH = 500;
-    private static final int BATCH_CONNECTIONS = 4;
-    private static final int SINGLE_CONNECTIONS = 64;
+    private static final int CLIENT_CONNECTIONS = 4;
 
     private final NatsServer server;
     private final String fsync;
-    private final Times times;
+    private final CompareOptions options;
 
-    NatsTurn(NatsServer server, String fsync, Times times) {
+    NatsTurn(NatsServer server, String fsync, CompareOptions options) {
         this.server = server;
         this.fsync = fsync;
-        this.times = times;
+        this.options = options;
     }
 
     private boolean forced() {
@@ -47,7 +48,7 @@ final class NatsTurn implements Turn {
 
     @Override
     public void run(Job job, Figures figures) throws IOException, InterruptedException {
-        NatsClient client = new NatsClient(server.port(), job.word(), times);
+        NatsClient client = new NatsClient(server.port(), job.word(), options.times(), options.payload());
         client.createStream();
         switch (job) {
             case APPEND_BATCHES -> appendBatches(client, job, figures);
@@ -58,30 +59,25 @@ final class NatsTurn implements Turn {
     }
 
     private void appendBatches(NatsClient client, Job job, Figures figures) throws IOException, InterruptedException {
-        String inFlight = BATCH_CONNECTIONS + " connections, " + BATCH + " in flight on each";
+        driver(job, figures);
         figures.add(
-                key(Measure.APPEND_BATCHES, Side.NATS_CLIENT),
-                "publishAsync, " + inFlight,
-                client.publishAsync(BATCH_CONNECTIONS, BATCH));
-        figures.add(
-                key(Measure.APPEND_BATCHES, Side.NATS_DRIVER),
-                "closed loop, " + inFlight,
-                driver(job, BATCH_CONNECTIONS, BATCH));
+                job.key(Side.NATS_CLIENT, fsync, options.payload()),
+                "publishAsync, " + inFlight(job),
+                client.publishAsync(job.connections(), job.batch()));
     }
 
     private void appendSingle(NatsClient client, Job job, Figures figures) throws IOException, InterruptedException {
+        driver(job, figures);
+        Figures.Key key = job.key(Side.NATS_CLIENT, fsync, options.payload());
         figures.add(
-                key(Measure.APPEND_SINGLE, Side.NATS_ONE_CLIENT),
-                "publish, one thread on one connection",
-                client.publish(1, 1));
-        figures.add(
-                key(Measure.APPEND_SINGLE, Side.NATS_CLIENT),
-                "publish, " + SINGLE_CONNECTIONS + " threads on " + BATCH_CONNECTIONS + " connections",
-                client.publish(SINGLE_CONNECTIONS, BATCH_CONNECTIONS));
-        figures.add(
-                key(Measure.APPEND_SINGLE, Side.NATS_DRIVER),
-                "closed loop, " + SINGLE_CONNECTIONS + " connections, one in flight on each",
-                driver(job, SINGLE_CONNECTIONS, 1));
+                key,
+                "publish, " + job.connections() + " threads on " + CLIENT_CONNECTIONS + " connections",
+                client.publish(job.connections(), CLIENT_CONNECTIONS));
+        figures.add(key.of(Side.NATS_ONE_CLIENT), "publish, one thread on one connection", client.publish(1, 1));
+    }
+
+    private static String inFlight(Job job) {
+        return job.connections() + " connections, " + job.batch() + " in flight on each";
     }
 
     /**
@@ -90,10 +86,12 @@ final class NatsTurn implements Turn {
      */
     private void fanOut(Job job, Figures figures) throws IOException, InterruptedException {
         String first = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + job.word() + " 1\r\nPING\r\n";
-        Subscribers.Talk talk = new Subscribers.Talk("/", first, "MSG " + job.word(), Payloads.BYTES, "PONG");
-        FanOut fanOut = new FanOut(server.webSocketPort(), talk, times);
+        Subscribers.Talk talk = new Subscribers.Talk(
+                "/", first, "MSG " + job.word(), options.payload().bytesMin(), "PONG");
+        FanOut fanOut = new FanOut(server.webSocketPort(), talk, options.times());
         for (int count : new int[] {100, 1_000}) {
-            try (NatsPublisher publisher = new NatsPublisher(server.port(), talk(job, 0, FanOut.BATCH))) {
+            try (NatsPublisher publisher = new NatsPublisher(
+                    server.port(), talk(job, 0, options.payload().batches(FanOut.BATCH)))) {
                 double perSecond = fanOut.perSecond(count, publisher::publish);
                 figures.add(
                         key(count == 100 ? Measure.FAN_OUT_100 : Measure.FAN_OUT_1000, Side.NATS_DRIVER),
@@ -103,29 +101,39 @@ final class NatsTurn implements Turn {
         }
     }
 
-    private double driver(Job job, int connections, int inFlight) throws IOException {
-        ClosedLoop loop = new ClosedLoop(server.port(), number -> talk(job, number, inFlight));
-        return loop.run(connections, Times.SHORT_WARM_UP_SECONDS, times.seconds())
-                .perSecond();
+    private void driver(Job job, Figures figures) throws IOException, InterruptedException {
+        Meter meter = new Meter(List.of(server.pid()), server.directory(), () -> {});
+        for (Events events : job.of(options.payloads())) {
+            Ring<List<String>> batches = events.batches(job.batch());
+            List<ClosedLoop.Talk> talks = IntStream.range(0, job.connections())
+                    .mapToObj(number -> talk(job, number, batches))
+                    .toList();
+            meter.measure(
+                    figures,
+                    job.key(Side.NATS_DRIVER, fsync, events),
+                    "closed loop, " + inFlight(job),
+                    options.times().withShortWarmUp(),
+                    Meter.load(new ClosedLoop(server.port(), talks::get), job.connections()));
+        }
     }
 
-    /** Publishes with an inbox for the acknowledgements, as JetStream's clients do. */
-    private static ClosedLoop.Talk talk(Job job, int number, int inFlight) {
+    /** Publishes with an inbox for the acknowledgements, as JetStream's clients do. Each connection begins with another batch. */
+    private static ClosedLoop.Talk talk(Job job, int number, Ring<List<String>> batches) {
         String inbox = "_INBOX.compare." + number;
         String greeting = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + inbox + " 1\r\n";
-        ByteArrayOutputStream publishes = new ByteArrayOutputStream();
-        for (int i = 0; i < inFlight; i++) {
-            publishes.writeBytes(text(
-                    "PUB " + job.word() + " " + inbox + " " + Payloads.BYTES + "\r\n" + Payloads.event(i) + "\r\n"));
+        List<byte[]> requests = new ArrayList<>();
+        for (List<String> batch : batches.all()) {
+            requests.add(Events.bytes(batch.stream()
+                    .map(event -> "PUB " + job.word() + " " + inbox + " " + Events.bytes(event).length + "\r\n" + event
+                            + "\r\n")
+                    .collect(Collectors.joining())));
         }
+        Collections.rotate(requests, number * requests.size() / job.connections());
+        int inFlight = batches.all().get(0).size();
         return new ClosedLoop.Talk(
-                ByteBuffer.wrap(text(greeting)),
-                ClosedLoop.Request.of(publishes.toByteArray(), inFlight, inFlight),
+                ByteBuffer.wrap(Events.bytes(greeting)),
+                ClosedLoop.Request.inTurn(new Ring<>(requests), inFlight, inFlight),
                 new NatsAnswers());
-    }
-
-    private static byte[] text(String text) {
-        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     private Figures.Key key(Measure measure, Side side) {

@@ -1,11 +1,10 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
 import dev.tidemark.loadtest.driver.Crowd;
 import dev.tidemark.loadtest.system.Deployment;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,9 +25,11 @@ final class OwnerKill {
     private final Deployment cluster;
     private final int owner;
     private final String stream;
+    private final Events events;
 
     /** @param cluster new nodes, which keep no connections from forwarded requests */
-    OwnerKill(Deployment cluster) throws IOException {
+    OwnerKill(Deployment cluster, Events events) throws IOException {
+        this.events = events;
         this.cluster = cluster;
         owner = cluster.ports().get(0);
         stream = cluster.createAt(owner, "followed", "{}");
@@ -91,7 +92,7 @@ final class OwnerKill {
                         "/v1/streams/" + stream + "/events",
                         List.of("Idempotency-Key: event-" + number),
                         "application/json",
-                        Payloads.event(number).getBytes(StandardCharsets.UTF_8));
+                        events.numbered(number));
                 for (Http.Answer answer = http.send(request); answer.status() / 100 != 2; answer = http.send(request)) {
                     if (answer.status() != 503 || System.nanoTime() - end > 0) {
                         throw new IOException("an append got " + answer.status() + ": " + answer.text());

@@ -1,8 +1,9 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.OpenLoop;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.system.Deployment;
 import java.io.IOException;
 import java.util.Arrays;
@@ -15,15 +16,16 @@ import java.util.List;
 final class Producers {
     static final int COUNT = 100;
     static final int BATCH = 100;
-    private static final byte[] BODY = Payloads.lines(BATCH);
 
     private final String name;
     private final String path;
+    private final Ring<byte[]> bodies;
     private final int[] ports = new int[COUNT];
     private long sent;
 
     /** @param name start of the producers' ids */
-    Producers(String name, Destination first) {
+    Producers(String name, Destination first, Events events) {
+        bodies = events.lines(BATCH);
         this.name = name;
         path = first.path("events");
         Arrays.fill(ports, first.port());
@@ -39,7 +41,8 @@ final class Producers {
         List<String> headers =
                 List.of("Producer-Id: " + name + "-" + producer, "Producer-Epoch: 0", "Producer-Seq: " + sent / COUNT);
         Http http = connections.all().get(servers.indexOf(ports[producer]));
-        Http.Answer answer = http.expect(201, Http.request("POST", path, headers, "application/x-ndjson", BODY));
+        Http.Answer answer =
+                http.expect(201, Http.request("POST", path, headers, "application/x-ndjson", bodies.next()));
         ports[producer] = Deployment.ownerPort(answer, ports[producer]);
         sent++;
     }

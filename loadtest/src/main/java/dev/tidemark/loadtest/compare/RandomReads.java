@@ -14,28 +14,60 @@ import org.HdrHistogram.Histogram;
 
 /** How long reads take that begin anywhere in a stream, until the first byte of what they give comes. */
 final class RandomReads {
-    private static final int READS = 1_000;
-    private static final int WARM_UP_READS = 200;
-    private static final long SEED = 20_261_130;
-    private static final double NS_PER_MS = 1e6;
+    private static final int READS = 300;
+    private static final int WARM_UP_READS = 50;
     private static final Pattern EVENT = Pattern.compile("\"id\":\"(EVT[^\"]+)\".*?\"at\":(\\d+)");
 
     private final int port;
     private final String path;
-    private final Random random = new Random(SEED);
+    private final Random random;
 
     /** An event's id and its time, Unix ms. */
     private record Place(String id, long at) {}
 
-    RandomReads(int port, String stream) {
+    /**
+     * @param path of the stream's events
+     * @param seed a new one for each turn, so that no cache of the server has the places already
+     */
+    RandomReads(int port, String path, long seed) {
         this.port = port;
-        this.path = "/v1/streams/" + stream + "/events";
+        this.path = path;
+        random = new Random(seed);
     }
 
     /** A request for lines. */
     static byte[] ndjson(String path) {
         return ("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Latencies in nanoseconds of reads from a time. */
+    Histogram fromTimes() throws IOException {
+        try (Http http = new Http(port)) {
+            return latencies(times(http).stream()
+                    .map(time -> ndjson(path + "?from=" + time))
+                    .toList());
+        }
+    }
+
+    /** Latencies in nanoseconds of reads after an id. */
+    Histogram afterIds() throws IOException {
+        List<byte[]> requests = new ArrayList<>();
+        try (Http http = new Http(port)) {
+            for (long time : times(http)) {
+                requests.add(ndjson(
+                        path + "?after=" + place(http, "?limit=1&from=" + time).id()));
+            }
+        }
+        return latencies(requests);
+    }
+
+    private List<Long> times(Http http) throws IOException {
+        long first = place(http, "?limit=1").at();
+        long last = place(http, "?limit=1&order=desc").at();
+        return random.longs(WARM_UP_READS + READS, first, Math.max(last, first + 1))
+                .boxed()
+                .toList();
     }
 
     private Place place(Http http, String query) throws IOException {
@@ -47,25 +79,7 @@ final class RandomReads {
         return new Place(matcher.group(1), Long.parseLong(matcher.group(2)));
     }
 
-    /** Measures and adds a row for each kind of beginning. */
-    void rows(Table table) throws IOException {
-        List<byte[]> fromTimes = new ArrayList<>();
-        List<byte[]> afterIds = new ArrayList<>();
-        try (Http http = new Http(port)) {
-            long first = place(http, "?limit=1").at();
-            long last = place(http, "?limit=1&order=desc").at();
-            for (int i = 0; i < READS + WARM_UP_READS; i++) {
-                fromTimes.add(ndjson(path + "?from=" + (first + random.nextLong(last - first))));
-                long near = first + random.nextLong(last - first);
-                afterIds.add(ndjson(
-                        path + "?after=" + place(http, "?limit=1&from=" + near).id()));
-            }
-        }
-        row(table, "a random time", fromTimes);
-        row(table, "a random position", afterIds);
-    }
-
-    private void row(Table table, String from, List<byte[]> requests) throws IOException {
+    private Histogram latencies(List<byte[]> requests) throws IOException {
         StreamedRead read = new StreamedRead(port);
         Histogram latencies = OpenLoop.histogram();
         for (int i = 0; i < requests.size(); i++) {
@@ -74,10 +88,6 @@ final class RandomReads {
                 latencies.recordValue(ns);
             }
         }
-        double p50 = latencies.getValueAtPercentile(50) / NS_PER_MS;
-        double p99 = latencies.getValueAtPercentile(99) / NS_PER_MS;
-        String figure = Unit.MILLISECONDS.shown(p50) + ", p99 " + Unit.MILLISECONDS.shown(p99);
-        System.out.println("    first byte from " + from + ": p50 " + figure);
-        table.row("first byte from " + from, "p50 " + figure, READS + " NDJSON reads in sequence");
+        return latencies;
     }
 }

@@ -1,9 +1,11 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Redis;
 import dev.tidemark.loadtest.RedisBenchmark;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.driver.ClosedLoop;
+import dev.tidemark.loadtest.driver.Pipeline;
 import dev.tidemark.loadtest.driver.RespAnswers;
 import dev.tidemark.loadtest.system.RedisServer;
 import java.io.ByteArrayOutputStream;
@@ -11,27 +13,26 @@ import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.HdrHistogram.Histogram;
 
 /** Redis Streams without anything before it: by redis-benchmark, and by the driver that Tidemark is measured with. */
 final class RedisTurn implements Turn {
-    static final Set<Job> JOBS = EnumSet.of(Job.APPEND_BATCHES, Job.APPEND_SINGLE, Job.TAIL);
+    static final Set<Job> JOBS = EnumSet.of(Job.APPEND_BATCHES, Job.APPEND_SINGLE, Job.TAIL, Job.SUBSCRIBE);
 
     private static final String KEY = "compare";
-    private static final int BATCH = 500;
-    private static final int BATCH_CONNECTIONS = 4;
     private static final int BATCH_PIPELINE = 64;
-    private static final int SINGLE_CONNECTIONS = 64;
-    private static final int TAIL_CONNECTIONS = 16;
     private static final int TAILED_EVENTS = 1_000;
 
     private final RedisServer server;
     private final String fsync;
+    private final CompareOptions options;
     private final Times times;
 
-    RedisTurn(RedisServer server, String fsync, Times times) {
+    RedisTurn(RedisServer server, String fsync, CompareOptions options) {
         this.server = server;
         this.fsync = fsync;
-        this.times = times;
+        this.options = options;
+        times = options.times().withShortWarmUp();
     }
 
     @Override
@@ -48,88 +49,97 @@ final class RedisTurn implements Turn {
     @Override
     public void run(Job job, Figures figures) throws IOException, InterruptedException {
         switch (job) {
-            case APPEND_BATCHES -> {
-                benchmark(figures, Measure.APPEND_BATCHES, BATCH_CONNECTIONS, BATCH_PIPELINE, xadd(0));
-                driver(figures, Measure.APPEND_BATCHES, BATCH_CONNECTIONS, xadds(BATCH), BATCH, "XADD");
-            }
-            case APPEND_SINGLE -> {
-                benchmark(figures, Measure.APPEND_SINGLE, SINGLE_CONNECTIONS, 1, xadd(0));
-                driver(figures, Measure.APPEND_SINGLE, SINGLE_CONNECTIONS, xadds(1), 1, "XADD");
-            }
-            case TAIL -> tail(figures);
+            case APPEND_BATCHES, APPEND_SINGLE -> appends(job, figures);
+            case TAIL -> tail(job, figures);
+            case SUBSCRIBE -> latency(figures);
             default -> throw new IllegalArgumentException("Redis has no " + job.word());
         }
+        removeKey();
     }
 
-    private void tail(Figures figures) throws IOException, InterruptedException {
-        for (int n : new int[] {10, 100}) {
-            Measure measure = n == 10 ? Measure.TAIL_10 : Measure.TAIL_100;
-            List<String> command = List.of("XREVRANGE", KEY, "+", "-", "COUNT", String.valueOf(n));
-            try (Redis redis = new Redis(server.address())) {
-                Object unused = redis.send(xadds(TAILED_EVENTS), TAILED_EVENTS);
-            }
-            if (RedisBenchmark.isHere()) {
-                double rate = RedisBenchmark.perSecond(server.address(), TAIL_CONNECTIONS, 1, times.seconds(), command);
-                figures.add(
-                        key(measure, Side.REDIS_BENCHMARK), "-P 1 -c " + TAIL_CONNECTIONS + " XREVRANGE COUNT n", rate);
-            }
-            driver(
+    /** redis-benchmark can only repeat one event, which costs Redis the same. Our driver sends a batch as one pipeline. */
+    private void appends(Job job, Figures figures) throws IOException, InterruptedException {
+        Events first = options.payload();
+        int pipeline = Math.min(job.batch(), BATCH_PIPELINE);
+        benchmark(figures, job.key(Side.REDIS_BENCHMARK, fsync, first), job, pipeline, xadd(first.at(0)));
+        Meter meter =
+                new Meter(List.of(server.pid()), server.directory(), () -> RedisServer.awaitQuiet(server.address()));
+        String method =
+                "closed loop, " + job.connections() + " connections, " + job.batch() + " XADD in flight on each";
+        for (Events events : job.of(options.payloads())) {
+            removeKey();
+            ClosedLoop loop = loop(ClosedLoop.Request.inTurn(xadds(events, job.batch()), job.batch(), job.batch()));
+            meter.measure(
                     figures,
-                    measure,
-                    TAIL_CONNECTIONS,
-                    Redis.command(command.toArray(String[]::new)),
-                    1,
-                    "XREVRANGE COUNT n");
+                    job.key(Side.REDIS_DRIVER, fsync, events),
+                    method,
+                    times,
+                    Meter.load(loop, job.connections()));
         }
     }
 
-    private Figures.Key key(Measure measure, Side side) {
-        return new Figures.Key(measure, side, fsync);
-    }
-
-    private static List<String> xadd(int number) {
-        return List.of("XADD", KEY, "*", "data", Payloads.event(number));
-    }
-
-    private static byte[] xadds(int count) {
-        ByteArrayOutputStream commands = new ByteArrayOutputStream();
-        for (int i = 0; i < count; i++) {
-            commands.writeBytes(Redis.command(xadd(i).toArray(String[]::new)));
+    private void tail(Job job, Figures figures) throws IOException, InterruptedException {
+        try (Redis redis = new Redis(server.address())) {
+            Object unused = redis.send(xadds(options.payload(), TAILED_EVENTS).next(), TAILED_EVENTS);
         }
-        return commands.toByteArray();
+        for (int n : new int[] {10, 100}) {
+            Figures.Key key = new Figures.Key(n == 10 ? Measure.TAIL_10 : Measure.TAIL_100, Side.REDIS_DRIVER, fsync);
+            List<String> command = List.of("XREVRANGE", KEY, "+", "-", "COUNT", String.valueOf(n));
+            benchmark(figures, key.of(Side.REDIS_BENCHMARK), job, 1, command);
+            ClosedLoop loop = loop(ClosedLoop.Request.of(Redis.command(command.toArray(String[]::new)), 1, 1));
+            figures.add(
+                    key,
+                    "closed loop, " + job.connections() + " connections, XREVRANGE COUNT n",
+                    Meter.load(loop, job.connections()).run(times).perSecond());
+        }
     }
 
-    private void benchmark(Figures figures, Measure measure, int connections, int pipeline, List<String> command)
+    /** The yardstick for the way from an append to a subscriber, of which the XADD is one step. */
+    private void latency(Figures figures) throws IOException, InterruptedException {
+        ClosedLoop.Request xadds = ClosedLoop.Request.inTurn(xadds(options.payload(), 1), 1, 1);
+        Histogram latencies = Pipeline.run(
+                server.address(),
+                xadds,
+                new RespAnswers(),
+                Job.SUBSCRIBE_PER_SECOND,
+                times.warmUpSeconds(),
+                options.latencySeconds());
+        String method = "open loop, pipelined over one connection";
+        figures.add(new Figures.Key(Measure.XADD_P50, Side.REDIS_DRIVER, fsync), method, latencies, 50);
+        figures.add(new Figures.Key(Measure.XADD_P99, Side.REDIS_DRIVER, fsync), method, latencies, 99);
+    }
+
+    private static List<String> xadd(String event) {
+        return List.of("XADD", KEY, "*", "data", event);
+    }
+
+    private static Ring<byte[]> xadds(Events events, int count) {
+        return events.batches(count).map(batch -> {
+            ByteArrayOutputStream commands = new ByteArrayOutputStream();
+            batch.forEach(event -> commands.writeBytes(Redis.command(xadd(event).toArray(String[]::new))));
+            return commands.toByteArray();
+        });
+    }
+
+    private ClosedLoop loop(ClosedLoop.Request request) {
+        return new ClosedLoop(server.address(), number -> ClosedLoop.Talk.of(request, new RespAnswers()));
+    }
+
+    private void benchmark(Figures figures, Figures.Key key, Job job, int pipeline, List<String> command)
             throws IOException, InterruptedException {
         if (RedisBenchmark.isHere()) {
-            double rate = RedisBenchmark.perSecond(server.address(), connections, pipeline, times.seconds(), command);
-            figures.add(
-                    key(measure, Side.REDIS_BENCHMARK),
-                    "-P " + pipeline + " -c " + connections + " " + command.get(0),
-                    rate);
+            double rate =
+                    RedisBenchmark.perSecond(server.address(), job.connections(), pipeline, times.seconds(), command);
+            figures.add(key, "-P " + pipeline + " -c " + job.connections() + " " + command.get(0), rate);
         }
-        removeKey();
     }
 
-    /** Our own driver: several commands are sent as one, and sent again when all of them are answered. */
-    private void driver(Figures figures, Measure measure, int connections, byte[] commands, int count, String what)
-            throws IOException, InterruptedException {
-        ClosedLoop loop = new ClosedLoop(
-                server.address(),
-                number -> ClosedLoop.Talk.of(ClosedLoop.Request.of(commands, count, count), new RespAnswers()));
-        double rate = loop.run(connections, Times.SHORT_WARM_UP_SECONDS, times.seconds())
-                .perSecond();
-        figures.add(
-                key(measure, Side.REDIS_DRIVER),
-                "closed loop, " + connections + " connections, "
-                        + (count > 1 ? count + " " + what + " in flight" : what),
-                rate);
-        removeKey();
-    }
-
+    /** Also empties the append-only file, so that every measurement begins alike. */
     private void removeKey() throws IOException, InterruptedException {
         try (Redis redis = new Redis(server.address())) {
             Object unused = redis.call("UNLINK", KEY);
+            RedisServer.awaitQuiet(server.address());
+            Object unusedToo = redis.call("BGREWRITEAOF");
         }
         RedisServer.awaitQuiet(server.address());
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.driver.Subscribers;
 import dev.tidemark.loadtest.system.CpuUse;
 import dev.tidemark.loadtest.system.Deployment;
@@ -64,16 +65,16 @@ final class RelayCosts {
 
     /** CPU time for each appended event, until every subscriber has all events. */
     private CpuUse turn(Load load, int subscribers, int seconds) throws IOException, InterruptedException {
-        Subscribers.Talk talk = new Subscribers.Talk(
-                stream.path("subscribe?after=latest"), "", "\"id\":\"EVT", Payloads.BYTES, "\"type\":\"hello\"");
+        Events payload = options.payload();
+        Ring<byte[]> appends = stream.appends(payload, load.batch);
+        Subscribers.Talk talk = FanOut.talk(stream.path("subscribe?after=latest"), payload);
         try (Subscribers first = Subscribers.open(cluster.ports().get(1), subscribers, talk);
                 Subscribers second = Subscribers.open(cluster.ports().get(2), subscribers, talk);
                 HttpConnections connections = HttpConnections.open(stream.port(), CONNECTIONS)) {
             long payloadsBefore = cluster.linkPayloads();
             CpuUse before = cluster.cpuSeconds();
             long events = load.batch
-                    * ClusterAppends.send(
-                            connections.senders(201, stream.append(load.batch)), load.requestsPerSecond, seconds);
+                    * ClusterAppends.send(connections.senders(201, appends), load.requestsPerSecond, seconds);
             first.awaitEach(events);
             second.awaitEach(events);
             CpuUse micros = cluster.cpuSeconds().microsSince(before, events);

@@ -1,7 +1,7 @@
 package dev.tidemark.loadtest.compare;
 
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.system.ProcessFigures;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
@@ -47,12 +47,12 @@ final class StartRun {
 
     private void fill(int port) throws IOException {
         System.out.println("    making " + options.streams() + " streams");
-        byte[] events = Payloads.lines(EVENTS);
+        Ring<byte[]> batches = options.payload().lines(EVENTS);
         try (Http http = new Http(port)) {
             for (int i = 0; i < options.streams(); i++) {
                 String stream = "/v1/streams/start-" + i;
-                Http.Answer unused =
-                        http.expect(201, Http.request("POST", stream + "/events", "application/x-ndjson", events));
+                Http.Answer unused = http.expect(
+                        201, Http.request("POST", stream + "/events", "application/x-ndjson", batches.next()));
                 Http.Answer unusedToo = http.expect(
                         200,
                         Http.request(

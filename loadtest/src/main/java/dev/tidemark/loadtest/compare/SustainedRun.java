@@ -23,10 +23,10 @@ final class SustainedRun {
     private final ClosedLoop load;
     private final long begin = System.nanoTime();
     private final List<Sample> samples = new ArrayList<>();
-    private int samplesWhileAppending;
+
     private double perSecond;
 
-    private record Sample(double seconds, SeamFigures seam, double serverMiB, double redisMiB) {
+    private record Sample(double seconds, SeamFigures seam, double serverMiB, double mappedTooMiB, double redisMiB) {
         double foldLagSeconds() {
             return seam.foldLagMs() / 1_000.0;
         }
@@ -39,12 +39,13 @@ final class SustainedRun {
     }
 
     /** Takes a sample of lag and memory. */
-    void sample() throws IOException {
+    private void sample() throws IOException {
         try (Http http = new Http(server.port())) {
             Sample sample = new Sample(
                     (System.nanoTime() - begin) / 1e9,
                     SeamFigures.of(http, ArchiveRun.STREAM),
                     ProcessFigures.anonymousMiB(server.pid()),
+                    ProcessFigures.residentMiB(server.pid()),
                     ProcessFigures.residentMiB(server.redisPid()));
             samples.add(sample);
             System.out.printf(
@@ -74,50 +75,47 @@ final class SustainedRun {
                 }
             }
         });
-        samplesWhileAppending = samples.size();
     }
 
     private double median(double from, double to, ToDoubleFunction<Sample> figure) {
         List<Double> values =
-                samples
-                        .subList((int) (samplesWhileAppending * from), (int) Math.ceil(samplesWhileAppending * to))
-                        .stream()
+                samples.subList((int) (samples.size() * from), (int) Math.ceil(samples.size() * to)).stream()
                         .map(figure::applyAsDouble)
                         .toList();
         return Figures.median(values).orElse(Double.NaN);
     }
 
     void rows(Table table) {
-        List<Sample> appending = samples.subList(0, samplesWhileAppending);
-        double lag =
-                appending.stream().mapToDouble(Sample::foldLagSeconds).max().orElse(Double.NaN);
-        double live = appending.stream()
+
+        double lag = samples.stream().mapToDouble(Sample::foldLagSeconds).max().orElse(Double.NaN);
+        double live = samples.stream()
                 .mapToDouble(each -> (double) each.seam().liveEvents())
                 .max()
                 .orElse(Double.NaN);
         String method = options.sustainedSeconds() + " s, closed loop, " + CONNECTIONS + " connections, batches of "
-                + ArchiveRun.BATCH;
+                + Job.BATCH;
         table.row("sustained appends", Unit.EVENTS.shown(perSecond), method);
         table.row(
                 "greatest fold lag meanwhile",
                 Unit.SECONDS.shown(lag) + String.format(Locale.ROOT, "; live events at most %,.0f", live),
                 "sampled every " + SAMPLE_SECONDS + " s");
-        double early = median(0.2, 0.4, Sample::serverMiB);
-        double late = median(0.8, 1, Sample::serverMiB);
+        memory(table, "memory of the server, without mapped files", Sample::serverMiB);
+        memory(table, "memory of the server, with mapped files", Sample::mappedTooMiB);
+        memory(table, "memory of its Redis", Sample::redisMiB);
+    }
+
+    private void memory(Table table, String title, ToDoubleFunction<Sample> mebibytes) {
+        double early = median(0.2, 0.4, mebibytes);
+        double late = median(0.8, 1, mebibytes);
         table.row(
-                "memory of the server",
-                String.format(Locale.ROOT, "%.0f MiB, later %.0f MiB", early, late),
-                "resident, without mapped files; second and last fifth of that time; Redis "
-                        + String.format(
-                                Locale.ROOT,
-                                "%.0f MiB, later %.0f MiB",
-                                median(0.2, 0.4, Sample::redisMiB),
-                                median(0.8, 1, Sample::redisMiB)));
+                title,
+                String.format(Locale.ROOT, "%.0f MiB, later %.0f MiB: %.2f times as much", early, late, late / early),
+                "resident; medians of the second and the last fifth of that time");
     }
 
     /** Writes plots beside the file of results and gives links to them. */
     String plots(Path results) throws IOException {
-        LineChart memory = new LineChart("Memory over time, appends and then reads", "seconds", "MiB", false);
+        LineChart memory = new LineChart("Memory over time", "seconds", "MiB", false);
         memory.add("server, without files", points(Sample::serverMiB));
         memory.add("Redis", points(Sample::redisMiB));
         memory.write(results.resolveSibling("results").resolve("archive-memory.svg"));

@@ -1,36 +1,46 @@
 package dev.tidemark.loadtest.compare;
 
+import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
+import dev.tidemark.loadtest.Numbered;
 import dev.tidemark.loadtest.OpenLoop;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.driver.HttpAnswers;
 import dev.tidemark.loadtest.driver.Pacer;
 import dev.tidemark.loadtest.driver.TimedSubscriber;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /** Latencies of one stream of Tidemark, in nanoseconds, in an open loop, alone and with other work beside it. */
-record TidemarkLatencies(int port, String stream, int seconds) {
+record TidemarkLatencies(int port, String stream, Events payload, int seconds) {
     static final int TAIL_CONNECTIONS = 16;
     static final int TAILS_PER_SECOND = 500;
     static final int BESIDE_BATCH = 20;
     static final int APPEND_CONNECTIONS = 16;
     static final int DEEP_CONNECTIONS = 4;
 
-    /** JVMs reach their speed after some seconds of the same load. */
-    private static final int COMPILE_SECONDS = 8;
-
-    private static final String NDJSON = "application/x-ndjson";
-    private static final String JSON = "application/json";
-
     /** Something that goes on beside something else. */
     private interface Run {
         void run() throws IOException, InterruptedException;
+    }
+
+    /** An append whose event has room for a time. */
+    private record Stamped(ByteBuffer request, int digitsAt) {
+        static Stamped of(String path, String event) {
+            byte[] body = Events.bytes(Numbered.event(event, 0));
+            byte[] request = Http.request("POST", path, "application/json", body);
+            return new Stamped(ByteBuffer.wrap(request), request.length - body.length + Numbered.HEAD.length());
+        }
+
+        ByteBuffer at(long startNs) {
+            Numbered.putNumber(request, digitsAt, startNs);
+            return request.rewind();
+        }
     }
 
     private String events() {
@@ -47,7 +57,7 @@ record TidemarkLatencies(int port, String stream, int seconds) {
      * @param besidePerSecond events that go in meanwhile, in batches; 0 for none
      */
     Histogram ofTails(int n, int besidePerSecond) throws IOException, InterruptedException {
-        byte[] batch = Http.request("POST", events(), NDJSON, Payloads.lines(BESIDE_BATCH));
+        Ring<byte[]> batch = payload.appends(events(), BESIDE_BATCH);
         try (HttpConnections connections = HttpConnections.open(port, TAIL_CONNECTIONS + 1)) {
             List<OpenLoop.Sender> tails = connections.first(TAIL_CONNECTIONS).senders(200, tail(n));
             List<OpenLoop.Sender> appends = connections.last(1).senders(201, batch);
@@ -62,8 +72,7 @@ record TidemarkLatencies(int port, String stream, int seconds) {
      * @param n of these tails
      */
     Histogram ofAppends(int perSecond, int tailsPerSecond, int n) throws IOException, InterruptedException {
-        byte[] event = Payloads.event(0).getBytes(StandardCharsets.UTF_8);
-        byte[] append = Http.request("POST", events(), JSON, event);
+        Ring<byte[]> append = payload.appends(events(), 1);
         try (HttpConnections connections = HttpConnections.open(port, APPEND_CONNECTIONS + DEEP_CONNECTIONS)) {
             List<OpenLoop.Sender> appends =
                     connections.first(APPEND_CONNECTIONS).senders(201, append);
@@ -73,18 +82,17 @@ record TidemarkLatencies(int port, String stream, int seconds) {
     }
 
     /**
-     * From the sending of an append, one event a request, to its arrival at a subscriber over WebSocket. What it runs is compiled in
-     * the time before it counts.
+     * From the sending of an append, one event a request, to its arrival at a subscriber over WebSocket. The event carries the
+     * time at which it was sent.
      */
-    Histogram toSubscriber(int perSecond) throws IOException, InterruptedException {
+    Histogram toSubscriber(int perSecond, int warmUpSeconds) throws IOException, InterruptedException {
         String path = "/v1/streams/" + stream + "/subscribe?after=latest";
-        byte[] request = Http.request("POST", events(), JSON, Payloads.event(0).getBytes(StandardCharsets.UTF_8));
-        int digitsAt = new String(request, StandardCharsets.UTF_8).indexOf(Payloads.HEAD) + Payloads.HEAD.length();
-        Pacer.Stamp stamp = (bytes, startNs) -> Payloads.putNumber(bytes, digitsAt, startNs);
-        long countsFrom = System.nanoTime() + TimeUnit.SECONDS.toNanos(COMPILE_SECONDS);
+        Ring<Stamped> requests = payload.batches(1).map(one -> Stamped.of(events(), one.get(0)));
+        long countsFrom = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUpSeconds);
         try (TimedSubscriber subscriber = TimedSubscriber.open(port, path, countsFrom);
-                Pacer pacer = new Pacer(port, APPEND_CONNECTIONS, request, stamp, () -> new HttpAnswers(201))) {
-            return subscriber.awaitAll(pacer.run(perSecond, COMPILE_SECONDS + seconds));
+                Pacer pacer = new Pacer(
+                        port, APPEND_CONNECTIONS, startNs -> requests.next().at(startNs), () -> new HttpAnswers(201))) {
+            return subscriber.awaitAll(pacer.run(perSecond, warmUpSeconds + seconds));
         }
     }
 

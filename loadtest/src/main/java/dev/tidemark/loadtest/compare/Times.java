@@ -9,4 +9,8 @@ package dev.tidemark.loadtest.compare;
 record Times(int warmUpSeconds, int seconds) {
     /** Warm-up of a system that is machine code from the start. */
     static final int SHORT_WARM_UP_SECONDS = 1;
+
+    Times withShortWarmUp() {
+        return new Times(SHORT_WARM_UP_SECONDS, seconds);
+    }
 }

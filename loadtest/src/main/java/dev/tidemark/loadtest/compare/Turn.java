@@ -3,7 +3,7 @@ package dev.tidemark.loadtest.compare;
 import java.io.IOException;
 import java.util.Set;
 
-/** A system that runs now, alone on the machine, and is stopped when its turn is over. One thread. */
+/** A system that runs now. It is idle while the others have their turns. One thread. */
 interface Turn extends AutoCloseable {
     /** Version of the system. */
     String version() throws IOException, InterruptedException;

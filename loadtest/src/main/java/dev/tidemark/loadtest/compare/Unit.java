@@ -8,6 +8,7 @@ enum Unit {
     REQUESTS("requests/s"),
     DELIVERIES("deliveries/s"),
     MICROSECONDS("µs"),
+    BYTES("bytes"),
     MILLISECONDS("ms"),
     SECONDS("s"),
     PERCENT("%");
@@ -31,6 +32,7 @@ enum Unit {
     String number(double value) {
         String format = switch (this) {
             case EVENTS, REQUESTS, DELIVERIES -> "%,.0f";
+            case BYTES -> "%,.1f";
             case MILLISECONDS -> "%.3f";
             case MICROSECONDS, SECONDS, PERCENT -> "%.2f";
         };

@@ -1,4 +1,4 @@
-/** Compares Tidemark with what people would use instead: one system at a time, the same jobs, the same payload. */
+/** Compares Tidemark with what people would use instead: one system under load at a time, the same jobs, the same payload. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.loadtest.compare;

@@ -1,6 +1,7 @@
 package dev.tidemark.loadtest.driver;
 
 import dev.tidemark.loadtest.Redis;
+import dev.tidemark.loadtest.Ring;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
 /**
- * Closed loop on one machine: every connection sends its request again as soon as that is answered. One thread and one selector, so
+ * Closed loop on one machine: every connection sends the next request as soon as its last is answered. One thread and one selector, so
  * that the driver costs about as little as {@code redis-benchmark}.
  */
 public final class ClosedLoop {
@@ -30,15 +31,31 @@ public final class ClosedLoop {
     private static final int READ_BYTES = 256 << 10;
 
     /**
-     * What is sent.
+     * What is sent. Connections that share it take its requests in turn.
      *
-     * @param bytes one request, or several that are sent as one
-     * @param answers how many answers it gets
-     * @param weight what it counts for in the rate, such as its number of events
+     * @param ring each is one request, or several that are sent as one
+     * @param answers how many answers each gets
+     * @param weight what each counts for in the rate, such as its number of events
      */
-    public record Request(ByteBuffer bytes, int answers, int weight) {
+    public record Request(Ring<ByteBuffer> ring, int answers, int weight) {
+        /** The same bytes each time. */
         public static Request of(byte[] bytes, int answers, int weight) {
-            return new Request(ByteBuffer.wrap(bytes).asReadOnlyBuffer(), answers, weight);
+            return inTurn(new Ring<>(List.of(bytes)), answers, weight);
+        }
+
+        /** Copies the requests off the heap once, so that a socket takes them without another copy. */
+        public static Request inTurn(Ring<byte[]> requests, int answers, int weight) {
+            ByteBuffer all = ByteBuffer.allocateDirect(
+                    requests.all().stream().mapToInt(bytes -> bytes.length).sum());
+            return new Request(
+                    requests.map(bytes -> all.put(bytes).slice(all.position() - bytes.length, bytes.length)),
+                    answers,
+                    weight);
+        }
+
+        /** The next request, with a position of its own. */
+        public ByteBuffer next() {
+            return ring.next().duplicate();
         }
     }
 
@@ -50,7 +67,7 @@ public final class ClosedLoop {
      * @param change what is written into the request before it is sent
      */
     public record Talk(ByteBuffer greeting, Request request, Answers answers, Change change) {
-        /** The same request each time. */
+        /** Sends the requests unchanged. */
         public Talk(ByteBuffer greeting, Request request, Answers answers) {
             this(greeting, request, answers, bytes -> {});
         }
@@ -72,16 +89,18 @@ public final class ClosedLoop {
      *
      * @param perSecond the requests' weights that were answered, a second
      * @param latenciesNs from the sending of each request to its last answer
+     * @param total the weights of all answered requests, with those of the warm-up
      */
-    public record Outcome(double perSecond, Histogram latenciesNs) {}
+    public record Outcome(double perSecond, Histogram latenciesNs, long total) {}
 
     private final SocketAddress server;
     private final IntFunction<Talk> talks;
-    private final Histogram latenciesNs = new Histogram(LATENCY_NS_MAX, 3);
+    private Histogram latenciesNs = new Histogram(LATENCY_NS_MAX, 3);
     private final ByteBuffer read = ByteBuffer.allocateDirect(READ_BYTES);
     private long countsFrom;
     private long end;
     private double answered;
+    private long total;
 
     /** @param talks for the number of each connection, from 0 */
     public ClosedLoop(int port, IntFunction<Talk> talks) {
@@ -101,6 +120,9 @@ public final class ClosedLoop {
 
     /** Runs for the warm-up and then for the time that counts. */
     public Outcome run(int connections, double warmUpSeconds, double seconds) throws IOException {
+        latenciesNs = new Histogram(LATENCY_NS_MAX, 3);
+        answered = 0;
+        total = 0;
         List<Connection> open = new ArrayList<>();
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < connections; i++) {
@@ -119,7 +141,7 @@ public final class ClosedLoop {
                 connection.channel.close();
             }
         }
-        return new Outcome(answered / seconds, latenciesNs);
+        return new Outcome(answered / seconds, latenciesNs, total);
     }
 
     private void loop(Selector selector) throws IOException {
@@ -144,10 +166,11 @@ public final class ClosedLoop {
     private final class Connection {
         private final SocketChannel channel;
         private final SelectionKey key;
-        private final ByteBuffer toSend;
+
         private final Request request;
         private final Answers in;
         private final Change change;
+        private ByteBuffer toSend = ByteBuffer.allocate(0);
         private int missing;
         private long sentAt;
 
@@ -159,9 +182,6 @@ public final class ClosedLoop {
             greet(talk.greeting().duplicate());
             SelectableChannel unusedToo = channel.configureBlocking(false);
             key = channel.register(selector, SelectionKey.OP_READ, this);
-            toSend = ByteBuffer.allocateDirect(request.bytes().remaining())
-                    .put(request.bytes().duplicate())
-                    .flip();
         }
 
         private void greet(ByteBuffer greeting) throws IOException {
@@ -173,6 +193,7 @@ public final class ClosedLoop {
         void send(long now) throws IOException {
             sentAt = now;
             missing = request.answers();
+            toSend = request.next();
             change.in(toSend);
             write();
         }
@@ -180,9 +201,7 @@ public final class ClosedLoop {
         private void write() throws IOException {
             int unused = channel.write(toSend);
             boolean all = !toSend.hasRemaining();
-            if (all) {
-                ByteBuffer unusedToo = toSend.rewind();
-            }
+
             int interest = all ? SelectionKey.OP_READ : SelectionKey.OP_READ | SelectionKey.OP_WRITE;
             if (key.interestOps() != interest) {
                 SelectionKey unusedKey = key.interestOps(interest);
@@ -201,6 +220,7 @@ public final class ClosedLoop {
             }
             missing -= in.completed(read.flip());
             if (missing == 0) {
+                total += request.weight();
                 long now = System.nanoTime();
                 if (now - countsFrom >= 0 && now - end < 0) {
                     answered += request.weight();

@@ -1,6 +1,6 @@
 package dev.tidemark.loadtest.driver;
 
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Numbered;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.CookieHandler;
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
-/** The JDK's HTTP client, which here counts its requests, and the {@link Payloads} in all answers. Any thread. */
+/** The JDK's HTTP client, which here counts its requests, and the {@link Numbered} events in all answers. Any thread. */
 public final class CountingHttpClient extends HttpClient {
     private final HttpClient client =
             HttpClient.newBuilder().version(Version.HTTP_1_1).build();
@@ -43,7 +43,7 @@ public final class CountingHttpClient extends HttpClient {
         requests.increment();
         return info -> new CountedBody<>(
                 handler.apply(info),
-                new NumberedArrivals(Payloads.HEAD, Payloads.DIGITS, number -> payloads.increment()));
+                new NumberedArrivals(Numbered.HEAD, Numbered.DIGITS, number -> payloads.increment()));
     }
 
     private record CountedBody<T>(BodySubscriber<T> body, NumberedArrivals arrivals) implements BodySubscriber<T> {

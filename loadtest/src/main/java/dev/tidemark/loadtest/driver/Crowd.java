@@ -1,7 +1,7 @@
 package dev.tidemark.loadtest.driver;
 
 import dev.tidemark.loadtest.Http;
-import dev.tidemark.loadtest.Payloads;
+import dev.tidemark.loadtest.Numbered;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,7 +32,7 @@ public final class Crowd implements AutoCloseable {
     private static final class Subscriber {
         private final int port;
         private final SocketChannel channel;
-        private final NumberedArrivals arrivals = new NumberedArrivals(Payloads.HEAD, Payloads.DIGITS, this::arrived);
+        private final NumberedArrivals arrivals = new NumberedArrivals(Numbered.HEAD, Numbered.DIGITS, this::arrived);
         private long next;
         private boolean inOrder = true;
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -29,37 +30,27 @@ public final class Pacer implements AutoCloseable {
     private static final long LAST_ANSWERS_NS_MAX = TimeUnit.SECONDS.toNanos(15);
     private static final int READ_BYTES = 64 << 10;
 
-    /** Writes into a request when it counts as sent. */
-    public interface Stamp {
-        /**
-         * Changes the request in place.
-         *
-         * @param bytes the whole request; its position may not be moved
-         * @param startNs {@link System#nanoTime}
-         */
-        void in(ByteBuffer bytes, long startNs);
-    }
-
     private final Selector selector;
     private final List<Connection> connections = new ArrayList<>();
     private final ArrayDeque<Connection> free = new ArrayDeque<>();
     private final ByteBuffer read = ByteBuffer.allocateDirect(READ_BYTES);
-    private final Stamp stamp;
+    private final LongFunction<ByteBuffer> requests;
     private long sent;
     private long answered;
 
     /**
      * Connects to a port of loopback.
      *
+     * @param requests gives the next request, for the {@link System#nanoTime} at which it counts as sent
      * @param answers a reader of answers for each connection
      */
-    public Pacer(int port, int count, byte[] request, Stamp stamp, Supplier<? extends Answers> answers)
+    public Pacer(int port, int count, LongFunction<ByteBuffer> requests, Supplier<? extends Answers> answers)
             throws IOException {
-        this.stamp = stamp;
+        this.requests = requests;
         selector = Selector.open();
         try {
             for (int i = 0; i < count; i++) {
-                connections.add(new Connection(port, request, answers.get()));
+                connections.add(new Connection(port, answers.get()));
             }
         } catch (IOException e) {
             close();
@@ -77,17 +68,17 @@ public final class Pacer implements AutoCloseable {
         long periodNs = TimeUnit.SECONDS.toNanos(1) / perSecond;
         long due = System.nanoTime() + periodNs;
         long end = due + (long) (seconds * 1e9);
-        boolean heldUp = false;
+        long heldUpUntil = due - periodNs;
         while (due - end < 0) {
             hear();
             long now = System.nanoTime();
             while (now - due >= 0 && !free.isEmpty()) {
-                free.remove().send(heldUp ? due : now);
+                free.remove().send(heldUpUntil - due >= 0 ? due : now);
                 due += periodNs;
-                heldUp = false;
                 now = System.nanoTime();
             }
-            heldUp |= now - due >= 0;
+            boolean heldUp = now - due >= 0;
+            heldUpUntil = heldUp ? now : heldUpUntil;
             LockSupport.parkNanos(heldUp ? periodNs / 2 : due - now);
         }
         awaitAnswers();
@@ -124,13 +115,12 @@ public final class Pacer implements AutoCloseable {
 
     private final class Connection {
         private final SocketChannel channel;
-        private final ByteBuffer request;
+
         private final Answers answers;
 
-        Connection(int port, byte[] request, Answers answers) throws IOException {
+        Connection(int port, Answers answers) throws IOException {
             this.answers = answers;
-            this.request =
-                    ByteBuffer.allocateDirect(request.length).put(request).flip();
+
             channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             SocketChannel unused = channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             SelectableChannel unusedToo = channel.configureBlocking(false);
@@ -139,12 +129,12 @@ public final class Pacer implements AutoCloseable {
 
         /** One request on a connection that has nothing under way: the socket has room for it. */
         void send(long startNs) throws IOException {
-            stamp.in(request, startNs);
+            ByteBuffer request = requests.apply(startNs);
             int unused = channel.write(request);
             if (request.hasRemaining()) {
                 throw new IOException("a socket took only a part of a request");
             }
-            ByteBuffer unusedToo = request.rewind();
+
             sent++;
         }
 

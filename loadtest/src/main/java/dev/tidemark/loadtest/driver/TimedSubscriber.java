@@ -1,7 +1,7 @@
 package dev.tidemark.loadtest.driver;
 
+import dev.tidemark.loadtest.Numbered;
 import dev.tidemark.loadtest.OpenLoop;
-import dev.tidemark.loadtest.Payloads;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -28,7 +28,7 @@ public final class TimedSubscriber implements AutoCloseable {
     private final Thread reader = new Thread(this::readAll, "subscriber");
 
     // Written by the reader.
-    private final NumberedArrivals arrivals = new NumberedArrivals(Payloads.HEAD, Payloads.DIGITS, this::arrived);
+    private final NumberedArrivals arrivals = new NumberedArrivals(Numbered.HEAD, Numbered.DIGITS, this::arrived);
     private final Histogram latencies = OpenLoop.histogram();
     private long now;
     private volatile long received;
@@ -53,7 +53,7 @@ public final class TimedSubscriber implements AutoCloseable {
             while (upgrade.hasRemaining()) {
                 int unused = channel.write(upgrade);
             }
-            WebSocketMessages messages = new WebSocketMessages(Payloads.HEAD, 0, GREETING);
+            WebSocketMessages messages = new WebSocketMessages(Numbered.HEAD, 0, GREETING);
             while (!messages.isGreeted()) {
                 int none = messages.completed(subscriber.read());
                 if (none > 0) {

@@ -64,6 +64,14 @@ public final class DurableStreamsServer implements AutoCloseable {
                 port);
     }
 
+    public long pid() {
+        return process.pid();
+    }
+
+    public Path directory() {
+        return process.directory();
+    }
+
     public int port() {
         return port;
     }

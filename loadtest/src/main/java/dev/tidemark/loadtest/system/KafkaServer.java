@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One Kafka node, broker and controller (KRaft), in a JVM of its own, and Kafka's own tools. Any thread. */
+/** One Kafka node, broker and controller (KRaft), in a JVM of its own. Any thread. */
 public final class KafkaServer implements AutoCloseable {
     private static final String HEAP = "-Xmx1g";
     private static final Pattern JAR = Pattern.compile("kafka-clients-([0-9.]+)\\.jar");
@@ -27,7 +27,7 @@ public final class KafkaServer implements AutoCloseable {
     /**
      * The missing program and how to install it; empty if nothing is missing.
      *
-     * @param classPathFile holds the class path of Kafka's server and tools
+     * @param classPathFile holds the class path of Kafka's server
      */
     public static String missing(Path classPathFile) {
         return Files.isRegularFile(classPathFile)
@@ -38,7 +38,7 @@ public final class KafkaServer implements AutoCloseable {
     /**
      * Makes its directory, starts it and waits until it takes requests.
      *
-     * @param classPathFile holds the class path of Kafka's server and tools
+     * @param classPathFile holds the class path of Kafka's server
      * @param parent directory in which its data directory is made
      * @param forced true if each batch is forced to disk before it is acknowledged
      */
@@ -98,18 +98,17 @@ public final class KafkaServer implements AutoCloseable {
         return command;
     }
 
-    /** Runs one of Kafka's own tools against this node and gives what it printed. */
-    public String tool(String main, String... arguments) throws IOException, InterruptedException {
-        return Programs.output(java(classPath, main, arguments));
+    public long pid() {
+        return process.pid();
     }
 
     public int port() {
         return port;
     }
 
-    /** Where files for the tools can lie. */
-    public Path directory() {
-        return process.directory();
+    /** The directory of the topics. */
+    public Path logs() {
+        return process.directory().resolve("logs");
     }
 
     public String version() {

@@ -72,6 +72,14 @@ public final class NatsServer implements AutoCloseable {
                 "websocket { listen: \"127.0.0.1:" + webSocketPort + "\", no_tls: true }");
     }
 
+    public long pid() {
+        return process.pid();
+    }
+
+    public Path directory() {
+        return process.directory();
+    }
+
     public int port() {
         return port;
     }

@@ -19,10 +19,32 @@ public final class ProcessFigures {
     private static final int USER_TICKS = 11;
 
     private static final int SYSTEM_TICKS = 12;
+
+    /** The same two fields of the children that have ended stand so much later. */
+    private static final int CHILDREN = 2;
+
+    private static final Pattern WRITTEN = Pattern.compile("\nwrite_bytes: (\\d+)");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*(\\d+) kB");
     private static final Pattern PRIVATE = Pattern.compile("RssAnon:\\s*(\\d+) kB");
 
     private ProcessFigures() {}
+
+    /** Whether this system tells these figures. */
+    public static boolean areHere() {
+        return Files.isReadable(Path.of("/proc/self/io"));
+    }
+
+    /** CPU time of a process and of its children that have ended, such as those that rewrite Redis's append-only file; in seconds. */
+    public static double cpuSecondsWithChildren(long pid) throws IOException {
+        String stat = Files.readString(Path.of("/proc", String.valueOf(pid), "stat"));
+        return cpuSeconds(stat) + cpuSeconds(stat, CHILDREN);
+    }
+
+    /** Bytes that a process and its ended children have caused to be written to disk, in whole pages. */
+    public static long writtenBytes(long pid) throws IOException {
+        Matcher matcher = WRITTEN.matcher(Files.readString(Path.of("/proc", String.valueOf(pid), "io")));
+        return matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
+    }
 
     /** CPU time that a process has used since its start, in seconds. */
     public static double cpuSeconds(long pid) throws IOException {
@@ -47,9 +69,13 @@ public final class ProcessFigures {
 
     /** The command's name may hold spaces and brackets; what counts comes after the last bracket. */
     static double cpuSeconds(String stat) {
+        return cpuSeconds(stat, 0);
+    }
+
+    private static double cpuSeconds(String stat, int later) {
         List<String> fields =
                 List.of(stat.substring(stat.lastIndexOf(')') + 1).trim().split(" ", -1));
-        long ticks = Long.parseLong(fields.get(USER_TICKS)) + Long.parseLong(fields.get(SYSTEM_TICKS));
+        long ticks = Long.parseLong(fields.get(USER_TICKS + later)) + Long.parseLong(fields.get(SYSTEM_TICKS + later));
         return (double) ticks / TICKS_PER_SECOND;
     }
 

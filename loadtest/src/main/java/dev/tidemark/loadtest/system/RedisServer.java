@@ -107,7 +107,11 @@ public final class RedisServer implements AutoCloseable {
         return port;
     }
 
-    long pid() {
+    public Path directory() {
+        return process.directory();
+    }
+
+    public long pid() {
         return process.pid();
     }
 

@@ -45,7 +45,7 @@ public final class Tidemark implements AutoCloseable {
     public record Start(
             Path jar, Path parent, List<String> jvmArguments, List<String> arguments, Map<String, String> environment) {
         /** With more environment variables. */
-        Start with(Map<String, String> more) {
+        public Start with(Map<String, String> more) {
             Map<String, String> all = new HashMap<>(environment);
             all.putAll(more);
             return new Start(jar, parent, jvmArguments, arguments, all);
@@ -109,6 +109,26 @@ public final class Tidemark implements AutoCloseable {
         }
     }
 
+    /** Folds and trims a stream now. */
+    public void fold(String stream) throws IOException {
+        try (Http http = connect()) {
+            Http.Answer unused =
+                    http.expect(200, Http.request("POST", "/v1/streams/" + stream + "/fold", "", new byte[0]));
+        }
+    }
+
+    /** The directory of all archives. */
+    public Path archive() {
+        return process.directory().resolve("archive");
+    }
+
+    /** CPU time of the server and its Redis since their start, without that of the JIT compilers; in seconds. */
+    public double cpuSeconds() throws IOException {
+        return ProcessFigures.cpuSeconds(pid())
+                - ProcessFigures.compilerSeconds(pid())
+                + ProcessFigures.cpuSecondsWithChildren(redisPid());
+    }
+
     /** The last lines of the server's log. */
     public String logEnd() throws IOException {
         return process.logEnd();
@@ -158,9 +178,14 @@ public final class Tidemark implements AutoCloseable {
         return process.secondsToReady();
     }
 
+    /** Stops it in order. Its directory stays until this JVM ends. */
+    public void stop() {
+        process.closeAndKeepDirectory();
+    }
+
     /** Stops it and starts it again on the same data. */
     public Tidemark restart(Start start) throws IOException, InterruptedException {
-        process.closeAndKeepDirectory();
+        stop();
         return start(start, process.directory());
     }
 

@@ -43,4 +43,24 @@ class FiguresTest {
                 | tail at 500/s, n = 10, p99 | 2.000 (2.000–2.000) |
                 """, new ComparisonText(figures).tables());
     }
+
+    @Test
+    void theBestPeerIsTheFastestThatForcesWithTheSameEvents() {
+        Figures figures = new Figures();
+        Figures.Key own = new Figures.Key(Measure.APPEND_BATCHES, Side.TIDEMARK, "always", "quakes");
+        figures.add(own, "so", 400);
+        figures.add(own.of(Side.OLDER), "so", 100);
+        figures.add(own.of(Side.OLDER_AGAIN), "so", 110);
+        figures.add(own.of(Side.KAFKA), "so", 150);
+        figures.add(own.of(Side.KAFKA_ZSTD), "so", 200);
+        figures.add(new Figures.Key(Measure.APPEND_BATCHES, Side.KAFKA, "", "quakes"), "so", 900);
+        figures.add(new Figures.Key(Measure.APPEND_BATCHES, Side.KAFKA, "always", "flights"), "so", 900);
+        figures.add(new Figures.Key(Measure.APPEND_BATCHES, Side.DISK, "", "quakes"), "so", 800);
+
+        assertEquals(
+                "- Tidemark, always; append, batches of 500 events, quakes: 4.000 (4.00 to 4.00) times the older build; "
+                        + "the control has 1.100 (1.10 to 1.10); 2.000 (2.00 to 2.00) times the best peer that forces (Kafka, zstd); "
+                        + "0.500 (0.50 to 0.50) times the bare loop of forced writes.\n",
+                new RatiosText(figures).lines());
+    }
 }

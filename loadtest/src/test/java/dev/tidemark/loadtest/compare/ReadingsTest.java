@@ -13,13 +13,15 @@ import org.junit.jupiter.api.Test;
 /** What is read out of options and of what programs and servers say. */
 class ReadingsTest {
     @Test
-    void theLastSummaryOfTheProducerCounts() {
-        String output = """
-                50001 records sent, 10000.2 records/sec (2.44 MB/sec), 5.1 ms avg latency.
-                200000 records sent, 66622.25 records/sec (16.26 MB/sec), 1.52 ms avg latency, 90.00 ms max latency.
-                """;
-        assertEquals(66622.25, KafkaTurn.rate(output).orElseThrow());
-        assertTrue(KafkaTurn.rate("nothing").isEmpty());
+    void theResultsShowNoDirectoriesOfTheMachine() {
+        assertEquals(
+                "loadtest/compare --old old.jar --rounds 2",
+                Compare.command("--old", "/some/where/old.jar", "--rounds", "2"));
+    }
+
+    @Test
+    void aFreshServerIsJudgedByItsSlowestPeriodAfterTheFirst() {
+        assertEquals(0.25, FreshRun.slowestShare(List.of(1.0, 40.0, 25.0, 90.0, 110.0)));
     }
 
     @Test
