@@ -59,11 +59,11 @@ final class NatsTurn implements Turn {
     }
 
     private void appendBatches(NatsClient client, Job job, Figures figures) throws IOException, InterruptedException {
-        driver(job, figures);
         figures.add(
                 job.key(Side.NATS_CLIENT, fsync, options.payload()),
                 "publishAsync, " + inFlight(job),
                 client.publishAsync(job.connections(), job.batch()));
+        driver(job, figures);
     }
 
     private void appendSingle(NatsClient client, Job job, Figures figures) throws IOException, InterruptedException {
