@@ -296,6 +296,10 @@ final class ChildProcess {
                 "appendonly yes",
                 "appendfsync " + settings.appendfsync(),
                 "aof-load-truncated yes",
+                // Under load, each rewrite copies about a second of events. A larger file would make Redis start later.
+                "auto-aof-rewrite-min-size 128mb",
+                // The events of a rewrite are trimmed a moment later, so compressing them costs more than it saves.
+                "rdbcompression no",
                 "maxmemory " + settings.maxmemory(),
                 "maxmemory-policy noeviction");
     }

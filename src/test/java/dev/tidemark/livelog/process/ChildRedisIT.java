@@ -98,6 +98,10 @@ final class ChildRedisIT {
         assertEquals(List.of("appendonly", "yes"), ask(child, "CONFIG", "GET", "appendonly"));
         assertEquals(List.of("maxmemory-policy", "noeviction"), ask(child, "CONFIG", "GET", "maxmemory-policy"));
         assertEquals(List.of("maxmemory", "67108864"), ask(child, "CONFIG", "GET", "maxmemory"));
+        assertEquals(
+                List.of("auto-aof-rewrite-min-size", "134217728"),
+                ask(child, "CONFIG", "GET", "auto-aof-rewrite-min-size"));
+        assertEquals(List.of("rdbcompression", "no"), ask(child, "CONFIG", "GET", "rdbcompression"));
         assertEquals(List.of("port", "0"), ask(child, "CONFIG", "GET", "port"));
         assertEquals(List.of("save", ""), ask(child, "CONFIG", "GET", "save"));
         assertTrue(Files.size(data.resolve("redis/redis.log")) > 0);
