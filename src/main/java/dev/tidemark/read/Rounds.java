@@ -10,10 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Serves the followers of one stream on one event loop, with one round for all notifications since the last one.
  *
  * <p>A round serves some members in each turn, so that the loop is free in between. The pause between two rounds is four times as long as
- * the last round took, but at most {@link #PAUSE_NS_MAX}. With few members that is next to nothing.
+ * the last round took, but at most {@link #PAUSE_NS_MAX}. With few members there is none.
  */
 public final class Rounds<M> {
     private static final long PAUSE_NS_MAX = 2_000_000;
+    /** Shortest pause that is made. Timers count milliseconds, so a shorter one would delay events by far more than it saves. */
+    private static final long PAUSE_NS_MIN = 500_000;
     /** Number of members that may have left before the list is cleaned between rounds. */
     private static final int LEFT_MAX = 16;
 
@@ -84,7 +86,7 @@ public final class Rounds<M> {
 
     private void begin() {
         long restNs = restUntilNs - clock.monotonicNs();
-        if (restNs > 0) {
+        if (restNs >= PAUSE_NS_MIN) {
             loop.schedule(Math.max(1, Math.min(restNs, PAUSE_NS_MAX) / 1_000_000), this::round);
         } else {
             round();
