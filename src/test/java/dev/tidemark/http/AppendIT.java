@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,19 @@ class AppendIT {
                         + stream.end() + "\",\"duplicate\":false,\"ack\":\"live\"}\n",
                 answer.text());
         assertEquals("application/json", answer.header("content-type"));
+    }
+
+    /** The server takes at most 64 KiB of a body at once. */
+    @Test
+    void aBodyOfSeveralPiecesArrivesWhole() throws Exception {
+        Random random = new Random(1);
+        for (int i = 0; i < 10; i++) {
+            String body = random.ints(random.nextInt(64 << 10, 256 << 10), 0, 10)
+                    .mapToObj(Integer::toString)
+                    .collect(Collectors.joining());
+            assertEquals(201, edge.raw(sized(body)).status());
+            assertTrue(body.equals(edge.ingest.requests.get(i).body().toString()), "body " + i);
+        }
     }
 
     @Test
