@@ -21,6 +21,8 @@
     <vertx.version>5.2.3</vertx.version>
     <awssdk.version>2.59.7</awssdk.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
+    <zstd-jni.version>1.5.7-9</zstd-jni.version>
+    <aircompressor.version>2.0.3</aircompressor.version>
     <embedded-redis.version>1.4.3</embedded-redis.version>
     <picocli.version>4.7.7</picocli.version>
     <logback.version>1.5.38</logback.version>
@@ -147,6 +149,17 @@
           <artifactId>chronicle-analytics</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <version>${zstd-jni.version}</version>
+    </dependency>
+    <!-- zstd in Java, for a system on which the native library can't be loaded. -->
+    <dependency>
+      <groupId>io.airlift</groupId>
+      <artifactId>aircompressor</artifactId>
+      <version>${aircompressor.version}</version>
     </dependency>
     <dependency>
       <groupId>com.github.codemonstur</groupId>
@@ -632,6 +645,7 @@
                     <exclude>%regex[redis-server-.*(darwin|windows|386).*]</exclude>
                     <exclude>%regex[jni/(?!(x86_64|aarch64)-Linux/).*]</exclude>
                     <exclude>%regex[com/sun/jna/(?!linux-(x86-64|aarch64)/)[^/]+/.*jnidispatch.*]</exclude>
+                    <exclude>%regex[(?!linux/(amd64|aarch64)/)[^/]+/[^/]+/libzstd-jni.*]</exclude>
                     <exclude>com/sun/jna/platform/win32/**</exclude>
                     <exclude>%regex[jnr/constants/platform/(aix|darwin|dragonflybsd|freebsd|openbsd|solaris|windows)/.*]</exclude>
                   </excludes>

@@ -104,6 +104,11 @@ redis:
   # First part of every key in Redis. Two servers must not share it. In a Redis Cluster it stands in braces, so that one
   # primary has all keys.
   prefix: tidemark
+  # A batch of 10 events or more as one compressed entry, which only Tidemark can read. That is several times as fast.
+  #   auto  in Tidemark's own Redis, unless archive.blocks is false
+  #   on    in any Redis
+  #   off   an entry for each event, for programs that read the live log in Redis
+  pack: auto
   # appendfsync of Tidemark's own Redis.
   #   always    an acknowledged event survives a power loss
   #   everysec  a power loss, or a kill of Redis, can take about the last second
@@ -120,6 +125,11 @@ redis:
   allow_eviction: false
   # A command without an answer for so long has failed, its outcome unknown. 50ms to 5m.
   command_timeout: 5s
+
+archive:
+  # Events are archived in compressed blocks. Versions that don't know blocks refuse such data: with false, you can
+  # still go back to one after an upgrade. Blocks that exist are read in any case.
+  blocks: true
 
 memory:
   # Memory for the events that keepers hold, all streams together: a share of the JVM's greatest heap (1% to 75%), or a size

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 
@@ -68,6 +69,7 @@ public final class Archive implements AutoCloseable {
     private final LinkedHashMap<StreamArchive, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
     private volatile boolean ended;
+    private volatile BooleanSupplier mayWriteBlocks = () -> false;
 
     /** Archives that take the time from the machine. */
     public Archive(Path root, Limits limits) {
@@ -145,6 +147,20 @@ public final class Archive implements AutoCloseable {
         newest.reached(event);
     }
 
+    /**
+     * Lets the archives write blocks of events.
+     *
+     * @param allowed asked before each write, and may block; must stay true once it was
+     */
+    public void writeBlocksWhen(BooleanSupplier allowed) {
+        mayWriteBlocks = allowed;
+    }
+
+    public boolean writesBlocks() {
+        return mayWriteBlocks.getAsBoolean();
+    }
+
+    /** The size of the queue library's mappings. */
     public int blockBytes() {
         return blockBytes;
     }

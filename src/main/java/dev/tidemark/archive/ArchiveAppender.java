@@ -43,7 +43,7 @@ public interface ArchiveAppender extends ArchiveReader {
     }
 
     /**
-     * Writes a slice of events: one excerpt each, in order, all above what was appended before. Nothing is forced yet.
+     * Writes a slice of events: in blocks or as one excerpt each, in order, all above what was appended before. Nothing is forced yet.
      *
      * @throws ArchiveException {@link ArchiveException.Kind#SLICE_REFUSED} before anything is written if the ids don't rise, or the
      *     slice reaches over the border of a roll file (see {@link #sliceEnd})

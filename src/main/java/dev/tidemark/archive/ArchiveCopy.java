@@ -38,9 +38,10 @@ public final class ArchiveCopy {
      * @param count number of excerpts; 0 if nothing follows up to W
      * @param first key of the first excerpt
      * @param last key of the last excerpt
+     * @param blockBytes bytes of the excerpts that are blocks, and so compressed
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares parts
-    public record Part(byte[] excerpts, int count, Position first, Position last) {}
+    public record Part(byte[] excerpts, int count, Position first, Position last, int blockBytes) {}
 
     private final StreamArchive archive;
     private final ExcerptCodec codec = new ExcerptCodec();
@@ -75,24 +76,41 @@ public final class ArchiveCopy {
             totals = taken.totals;
             last = taken.last;
         }
-        return new Part(taken.whole(), taken.wholeCount, taken.first, taken.last);
+        return new Part(taken.whole(), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
     }
 
     private Taken take(ReaderLease lease, int bytes) {
         ExcerptAddress start = new ArchiveSearch(lease).startAfter(last);
         Taken taken = new Taken(bytes);
         ArchiveTotals known = totals;
+        boolean counted = known != null;
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
         taken.totals.cycle = start.cycle();
         lease.find(start, excerpt -> {
-            if (taken.count == 0 && !excerpt.isWaypoint()) {
-                codec.waypoint(archive.id().generation().number(), taken.totals);
-                taken.add(codec.bytes(), codec.length(), taken.totals.last);
+            if (excerpt.block() == null || excerpt.firstKey().isAfter(last)) {
+                return take(excerpt, taken);
             }
-            return taken.take(excerpt);
+            // The copy begins inside this block. Its other events are copied one by one.
+            excerpt.eachPart(event -> {
+                if (event.compareKey(last) > 0) {
+                    var unused = take(event, taken);
+                } else if (!counted) {
+                    taken.totals.read(event, 0);
+                }
+            });
+            return taken.isLarge();
         });
         taken.leaveRest();
         return taken;
+    }
+
+    /** True if the part is large enough. */
+    private boolean take(Excerpt excerpt, Taken taken) {
+        if (taken.count == 0 && !excerpt.isWaypoint()) {
+            codec.waypoint(archive.id().generation().number(), taken.totals);
+            taken.add(codec.bytes(), codec.length(), taken.totals.last);
+        }
+        return taken.take(excerpt);
     }
 
     /** The totals before a place: those of the last waypoint, and the excerpts behind that. */
@@ -100,7 +118,7 @@ public final class ArchiveCopy {
         ArchiveTotals before = new ArchiveTotals();
         // The first excerpt of a file is a waypoint, which tells about everything before that file.
         long end = Math.max(1, place.index());
-        for (long i = Math.max(0, end - Recovery.WINDOW); i < end; i++) {
+        for (long i = lease.reader().back(place.cycle(), end, Recovery.WINDOW); i < end; i++) {
             if (lease.reader().read(place.cycle(), i) == Found.EXCERPT) {
                 before.read(lease.reader().excerpt(), lease.reader().end());
             }
@@ -123,7 +141,7 @@ public final class ArchiveCopy {
             }
             taken.endsHere();
         }
-        return new Part(taken.whole(), taken.wholeCount, last, last);
+        return new Part(taken.whole(), taken.wholeCount, last, last, 0);
     }
 
     /** The totals at the end of the copy, in the form of {@link CleanClose}. */
@@ -149,6 +167,7 @@ public final class ArchiveCopy {
         private final int bytesWanted;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         private int count;
+        private int blockBytes;
         private Position first = Position.ZERO;
         private Position last = Position.ZERO;
         private ArchiveTotals totals = new ArchiveTotals();
@@ -171,16 +190,21 @@ public final class ArchiveCopy {
 
         /** Takes an excerpt; true if the part is large enough. */
         boolean take(Excerpt excerpt) {
-            if (!excerpt.isEvent() && wholeTotals == null) {
+            if (!excerpt.hasEvents() && wholeTotals == null) {
                 wholeTotals = totals.copy();
             }
             add(excerpt.bytes(), excerpt.length(), excerpt.key());
             totals.read(excerpt, 0);
-            if (excerpt.isEvent()) {
+            blockBytes += excerpt.block() == null ? 0 : excerpt.length();
+            if (excerpt.hasEvents()) {
                 last = excerpt.key();
                 wholeTotals = null;
                 endsHere();
             }
+            return isLarge();
+        }
+
+        boolean isLarge() {
             return wholeBytes >= bytesWanted;
         }
 

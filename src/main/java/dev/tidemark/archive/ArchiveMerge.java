@@ -181,13 +181,19 @@ public final class ArchiveMerge {
                     if (!excerpt.check(length)) {
                         throw new ArchiveException(ArchiveException.Kind.DAMAGED, "member " + stripe + " is damaged");
                     }
-                    take();
+                    if (excerpt.block() != null) {
+                        target.useBlocks();
+                    }
+                    var unused = excerpt.anyPart(one -> {
+                        take(one);
+                        return ended;
+                    });
                 }
             }
             return !items.isEmpty();
         }
 
-        private void take() {
+        private void take(Excerpt excerpt) {
             if (excerpt.isWaypoint()) {
                 pruned = pruned == null ? excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE) : pruned;
             } else if (excerpt.isMissing()) {
@@ -199,14 +205,14 @@ public final class ArchiveMerge {
                     requests.clear();
                     parts.forEach(part -> requests.addAll(part.requests()));
                 }
-            } else if (excerpt.isEvent() && excerpt.compareKey(cut) > 0) {
+            } else if (excerpt.hasEvents() && excerpt.compareKey(cut) > 0) {
                 end();
-            } else if (excerpt.isEvent()) {
-                event();
+            } else if (excerpt.hasEvents()) {
+                event(excerpt);
             }
         }
 
-        private void event() {
+        private void event(Excerpt excerpt) {
             Position id = excerpt.key();
             place(id.previous());
             items.add(new Item(id, Arrays.copyOf(excerpt.bytes(), excerpt.length()), excerpt.ordinal(), null));

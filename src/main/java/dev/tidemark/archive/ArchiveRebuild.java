@@ -30,10 +30,11 @@ import java.util.function.LongConsumer;
  * missing, the rest is archived as lost, so that readers are told. Blocks; one thread.
  */
 public final class ArchiveRebuild implements AutoCloseable {
+    private final Archive archives;
     private final StreamArchive archive;
     private final StreamRecord record;
     private final RollFiles rollFiles;
-    private final Excerpt excerpt = new Excerpt();
+    private final Excerpt loaded = new Excerpt();
     private final LongConsumer foldMs;
     private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
     private final Map<Integer, Accounted> stripes = new HashMap<>();
@@ -81,6 +82,7 @@ public final class ArchiveRebuild implements AutoCloseable {
      * @param foldMs sets the time of that archive, so that its files are those of the old one
      */
     public ArchiveRebuild(Archive archives, StreamRecord record, Position needed, LongConsumer foldMs) {
+        this.archives = archives;
         this.record = record;
         rollFiles = RollFiles.of(record.fixed().roll());
         this.needed = needed;
@@ -111,23 +113,33 @@ public final class ArchiveRebuild implements AutoCloseable {
             int claimed =
                     left < ExcerptCodec.HEAD_BYTES ? left : ExcerptCodec.intAt(excerpts, at + ExcerptCodec.LENGTH_AT);
             int length = Math.max(0, Math.min(left, claimed));
-            System.arraycopy(excerpts, at, excerpt.room(length), 0, length);
-            if (!excerpt.check(length)) {
+            System.arraycopy(excerpts, at, loaded.room(length), 0, length);
+            if (!loaded.check(length)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED, "behind event " + last + " stands something that is no excerpt");
             }
             at += length;
-            int order = excerpt.compareKey(last);
-            if (order > 0 || (order == 0 && !excerpt.isEvent())) {
-                takeNew();
+            if (loaded.block() != null) {
+                useBlocks();
             }
+            loaded.eachPart(part -> {
+                int order = part.compareKey(last);
+                if (order > 0 || (order == 0 && !part.hasEvents())) {
+                    takeNew(part);
+                }
+            });
         }
     }
 
-    private void takeNew() {
+    /** Lets the new archive have blocks, because the copy has some. Whoever can read the one can read the other. */
+    void useBlocks() {
+        archives.writeBlocksWhen(() -> true);
+    }
+
+    private void takeNew(Excerpt excerpt) {
         if (!begun) {
             if (excerpt.isWaypoint() || excerpt.compareKey(needed) < 0) {
-                leaveOut();
+                leaveOut(excerpt);
                 return;
             }
             begin();
@@ -138,10 +150,10 @@ public final class ArchiveRebuild implements AutoCloseable {
                 flush();
                 foldMs.accept(rollFiles.startMs(excerpt.cycle()));
             }
-        } else if (excerpt.isEvent()) {
-            event();
+        } else if (excerpt.hasEvents()) {
+            event(excerpt);
         } else if (excerpt.isMissing()) {
-            copyOfMissing().run();
+            copyOfMissing(excerpt).run();
         } else if (excerpt.isProducers()) {
             List<ProducerCheckpoint.Part> parts = checkpoint.add(excerpt.producersPart());
             if (parts != null) {
@@ -150,8 +162,8 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
-    /** A step that writes the present excerpt, a record of missing events, into the archive. */
-    private Runnable copyOfMissing() {
+    /** A step that writes a record of missing events, into the archive. */
+    private Runnable copyOfMissing(Excerpt excerpt) {
         int stripe = excerpt.stripe();
         OrdinalRange ordinals = excerpt.ordinals();
         boolean lost = excerpt.isLost();
@@ -162,13 +174,13 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     // ---- totals
 
-    private void leaveOut() {
+    private void leaveOut(Excerpt excerpt) {
         if (excerpt.compareKey(last) > 0) {
             missingSince.clear();
         }
         if (excerpt.isMissing()) {
             beforeMissing = missingSince.isEmpty() ? before.copy() : beforeMissing;
-            missingSince.add(copyOfMissing());
+            missingSince.add(copyOfMissing(excerpt));
         }
         before.read(excerpt, 0);
         if (excerpt.isWaypoint()) {
@@ -265,7 +277,7 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     // ---- writing
 
-    private void event() {
+    private void event(Excerpt excerpt) {
         Position id = excerpt.key();
         boolean full = events.count() >= Limits.SLICE_EVENTS_MAX || events.slabLength() >= Limits.SLICE_BYTES_MAX;
         if (full || id.isAfter(sliceEnd)) {

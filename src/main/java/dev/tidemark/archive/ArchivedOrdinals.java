@@ -34,7 +34,7 @@ public record ArchivedOrdinals(
     public static Map<Integer, ArchivedOrdinals> above(ReaderLease lease, Position after) {
         Map<Integer, Collected> found = new TreeMap<>();
         lease.each(new ArchiveSearch(lease).startAfter(after), Position.MAX, excerpt -> {
-            if (excerpt.isEvent()) {
+            if (excerpt.hasEvents() && excerpt.compareKey(after) > 0) {
                 found.values().forEach(Collected::told);
                 found.computeIfAbsent(excerpt.stripe(), s -> new Collected()).event(excerpt.ordinal(), excerpt.entry());
             } else if (excerpt.isMissing()) {

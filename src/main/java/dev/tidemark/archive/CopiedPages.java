@@ -50,10 +50,20 @@ public final class CopiedPages {
         }
         Position after = excerpt.key();
         long eventsBefore = excerpt.eventsBefore();
-        while (at >= 0 && at < block.length && !excerpt.isEvent()) {
+        while (at >= 0 && at < block.length && !excerpt.hasEvents()) {
             at = load(excerpt, block, at);
         }
-        return new Start(after, eventsBefore, at >= 0 && excerpt.isEvent() ? excerpt.key() : Position.ZERO);
+        return new Start(after, eventsBefore, at >= 0 && excerpt.hasEvents() ? excerpt.firstKey() : Position.ZERO);
+    }
+
+    /** True if one of the excerpts is a compressed block of events. */
+    public static boolean hasBlocks(byte[] excerpts) {
+        Excerpt excerpt = new Excerpt();
+        int at = 0;
+        while (at >= 0 && excerpt.block() == null) {
+            at = load(excerpt, excerpts, at);
+        }
+        return at >= 0;
     }
 
     /** Loads the excerpt at a place; returns the place behind it, or -1 if none stands there. */
@@ -89,10 +99,11 @@ public final class CopiedPages {
         int behind = 0;
         int at = load(excerpt, block, 0);
         while (at >= 0 && excerpt.compareKey(after) <= 0) {
-            behind = excerpt.isEvent() ? at : behind;
+            behind = excerpt.hasEvents() ? at : behind;
             at = at < block.length ? load(excerpt, block, at) : -1;
         }
-        return behind;
+        // The event may lie inside an excerpt with several.
+        return at >= 0 && !excerpt.firstKey().isAfter(after) ? at - excerpt.length() : behind;
     }
 
     /** Reads forward, see {@link ArchiveReader#read}. */
@@ -135,7 +146,7 @@ public final class CopiedPages {
             byte[] block = blocks.read(place);
             boolean good = block != null
                     && each(block, 0, one -> {
-                        if (one.compareKey(top) < 0) {
+                        if (one.firstKey().isBefore(top)) {
                             start.add(one);
                         }
                         return true;
@@ -143,7 +154,7 @@ public final class CopiedPages {
             if (!good) {
                 start.addHole();
             }
-            found = start.takeBlock();
+            found = start.takeGroup();
             place = blocks.previous(place);
         }
         ArchivePage page = read(start.first().previous(), top.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE);

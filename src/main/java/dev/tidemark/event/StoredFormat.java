@@ -12,11 +12,14 @@ public final class StoredFormat {
     /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
     private static final Map<Setting, Integer> NEWER_SETTINGS = Map.of(Setting.SPREAD, 2);
 
+    /** The format that brought packs in the live log, and blocks in the archive, the tier and backups. */
+    public static final int BLOCKS = 3;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return 2;
+        return BLOCKS;
     }
 
     /** The oldest format whose servers know a setting. */

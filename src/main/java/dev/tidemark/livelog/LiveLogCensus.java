@@ -4,9 +4,9 @@ package dev.tidemark.livelog;
  * The length of a stripe's live log, and the ordinals at its ends.
  *
  * @param exists true if the key is there and belongs to this stripe
- * @param length number of entries
- * @param firstOrdinal ordinal of the oldest entry; 0 if there is none, or the entry has none
- * @param lastOrdinal ordinal of the newest entry; 0 if there is none, or the entry has none
+ * @param length number of events, and of foreign entries
+ * @param firstOrdinal ordinal of the oldest event; 0 if there is none, or the entry has none
+ * @param lastOrdinal ordinal of the newest event; 0 if there is none, or the entry has none
  */
 public record LiveLogCensus(boolean exists, long length, long firstOrdinal, long lastOrdinal) {
     /** True if the oldest or the newest entry isn't the keeper's. */

@@ -8,9 +8,9 @@ import io.vertx.core.Future;
 /** The changes to a live log that only the fold/trim cycle may make. */
 public interface LiveLogTrimmer {
     /**
-     * Removes the entries below {@code minId}, exactly ({@code XTRIM key MINID = minId}).
+     * Removes the entries below {@code minId}, exactly ({@code XTRIM key MINID = minId}). A pack stays whole until its last event is below.
      *
-     * @return number of removed entries
+     * @return number of removed events
      */
     Future<Long> trim(StripeId stripe, Position minId);
 

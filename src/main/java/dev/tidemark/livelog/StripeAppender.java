@@ -13,11 +13,24 @@ import java.util.List;
  */
 public interface StripeAppender extends LiveLogReader {
     /**
-     * Appends events, all of them or none. One event is {@code XADD NOMKSTREAM}, several are one script.
+     * Appends events, all of them or none. Redis refuses them unless the first event lies above the key's position, also in a pack. So
+     * neither a fence nor a foreign entry ever lies inside a pack.
+     */
+    Future<Void> append(StripeId stripe, NewEntries entries);
+
+    /**
+     * Appends an entry for each event, to a stripe without packs.
      *
      * @param events in rising order of their entry ids
      */
-    Future<Void> append(StripeId stripe, List<Event> events);
+    default Future<Void> append(StripeId stripe, List<Event> events) {
+        return append(stripe, NewEntries.plain(events));
+    }
+
+    /** Puts the events of an append into the form in which they are stored now. */
+    default NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
+        return new NewEntries(events, List.of(), sharedBefore);
+    }
 
     /**
      * Fences the stripe: afterwards Redis refuses every entry at or below {@code fence}, whoever sends it. Fails with

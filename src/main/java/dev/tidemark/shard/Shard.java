@@ -53,9 +53,11 @@ import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.tier.TierUpload;
 import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
@@ -142,6 +144,8 @@ public final class Shard {
         ShardState.Found found = state.found();
         CallerContext callers = CallerContext.of(vertx);
         liveLog = found.live().liveLog();
+        Context loop = ((VertxInternal) vertx).createEventLoopContext();
+        options.blocks().apply(new BlockGate(loop, state.formats()), found.archive(), liveLog);
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(
                 vertx, clock, options.keepers(), liveLog, new AskFold(), ids.ids, options.keeperLimits(), memory);

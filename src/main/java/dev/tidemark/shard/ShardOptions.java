@@ -24,6 +24,7 @@ public record ShardOptions(
         Limits limits,
         Streams streams,
         LiveLogParts.Options redis,
+        BlockUse blocks,
         TierSync.@Nullable Options tier,
         AdoptedSources.Options adoption,
         int keepers,

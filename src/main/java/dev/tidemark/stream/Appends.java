@@ -40,7 +40,15 @@ public interface Appends {
      */
     record Appended(List<Position> ids, int count, Position highest, Position lastEntry, boolean duplicate) {
         public Appended(List<Position> ids, Position lastEntry) {
-            this(ids, ids.size(), ids.stream().reduce(Position.ZERO, Position::max), lastEntry, false);
+            this(ids, ids.size(), highest(ids), lastEntry, false);
+        }
+
+        private static Position highest(List<Position> ids) {
+            Position highest = Position.ZERO;
+            for (int i = 0; i < ids.size(); i++) {
+                highest = Position.max(highest, ids.get(i));
+            }
+            return highest;
         }
     }
 }

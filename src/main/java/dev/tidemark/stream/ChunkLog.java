@@ -81,6 +81,11 @@ public final class ChunkLog {
         return begins;
     }
 
+    /** Keeps a block that begins with the last event; see {@link Chunk#blocks}. */
+    public void keep(byte[] block) {
+        active.keep(block);
+    }
+
     /** Seals the active chunk. False if there are no events in it. */
     @CanIgnoreReturnValue
     public boolean seal() {

@@ -4,6 +4,7 @@ import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,9 @@ public final class Backup {
 
     /** The folders of members that were opened, by their numbers. */
     private final Map<Integer, Backup> members = new TreeMap<>();
+
+    /** True if the backup is known to have the mark for blocks. */
+    private boolean isMarked;
 
     /** Newest objects of a stream. */
     private static final class Known {
@@ -179,11 +184,22 @@ public final class Backup {
         }
     }
 
-    /** Reads a segment from its first byte to its last. */
-    private static Segment checked(Path file, long bytes) throws IOException {
+    /** Reads a segment from its first byte to its last, and marks the backup with the format that the segment needs. */
+    private Segment checked(Path file, long bytes) throws IOException {
         String name = String.valueOf(file.getFileName());
         Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
-        segment.each(0, excerpts -> {});
+        AtomicBoolean hasBlocks = new AtomicBoolean();
+        segment.each(0, excerpts -> hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts)));
+        if (hasBlocks.get()) {
+            Path scratch = Files.createTempFile("tidemark", ".json");
+            try {
+                FormatMark.admit(
+                        store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
+                isMarked = true;
+            } finally {
+                Files.deleteIfExists(scratch);
+            }
+        }
         return segment;
     }
 

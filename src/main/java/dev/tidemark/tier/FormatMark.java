@@ -33,12 +33,17 @@ public final class FormatMark {
      * @param scratch a file that may be written and removed
      */
     public static void write(ObjectStore store, int format, Path scratch) throws IOException {
+        write(store, "", format, scratch);
+    }
+
+    /** Marks a folder of a store, which ends with a slash, like {@link #write(ObjectStore, int, Path)}. */
+    public static void write(ObjectStore store, String folder, int format, Path scratch) throws IOException {
         String mark = "format-" + format;
         String text = "{\"format\":" + format + ",\"id\":\"" + mark + "\",\"name\":\"" + NEEDS
                 + "\",\"shards\":0,\"redis\":\"" + mark + "\"}\n";
-        store.putText("owner/" + NEEDS + "_" + mark, text, scratch);
-        store.putText("s/!" + NEEDS + "/" + mark + "/stream/mark.json", text, scratch);
-        store.putText("cluster/" + NEEDS + "_" + mark, text, scratch);
+        store.putText(folder + "owner/" + NEEDS + "_" + mark, text, scratch);
+        store.putText(folder + "s/!" + NEEDS + "/" + mark + "/stream/mark.json", text, scratch);
+        store.putText(folder + "cluster/" + NEEDS + "_" + mark, text, scratch);
     }
 
     /**
@@ -66,9 +71,20 @@ public final class FormatMark {
             // The stream's events must be copied all the same.
             return;
         }
+        admit(store, format, scratch);
+    }
+
+    /** Marks a store for an object in that format, unless it has that mark or needs none. */
+    static void admit(ObjectStore store, int format, Path scratch) throws IOException {
         if (format > 1 && format > of(store)) {
             write(store, format, scratch);
         }
+    }
+
+    /** True for the name of a mark, in a store or in a folder of it. */
+    public static boolean isMark(String name) {
+        return NAME.matcher(name).matches()
+                || NAME.matcher(name.substring(name.indexOf('/') + 1)).matches();
     }
 
     /** The newest format that a listing has a mark of. */

@@ -130,7 +130,12 @@ final class SegmentCodec {
     }
 
     static byte[] block(byte[] excerpts) {
-        byte[] deflated = deflate(excerpts);
+        return block(excerpts, 0);
+    }
+
+    /** @param compressedBytes so many bytes of the excerpts are compressed already; if these are nearly all, they stay as they are */
+    static byte[] block(byte[] excerpts, int compressedBytes) {
+        byte[] deflated = compressedBytes > excerpts.length / 10 * 9 ? excerpts : deflate(excerpts);
         boolean smaller = deflated.length < excerpts.length;
         byte[] packed = smaller ? deflated : excerpts;
         byte[] block = new byte[BLOCK_HEAD_BYTES + packed.length];

@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +26,7 @@ public final class SegmentPacker {
     private long length;
     private long checkpointBytes;
     private boolean ended;
+    private boolean hasBlocks;
 
     public SegmentPacker(ArchiveCopy copy) {
         this(copy, StreamObjects.EPOCH);
@@ -39,6 +41,11 @@ public final class SegmentPacker {
     /** Id of the last event that was packed; {@link Position#ZERO} if there is none. */
     Position through() {
         return blocks.isEmpty() ? Position.ZERO : blocks.get(blocks.size() - 1).last();
+    }
+
+    /** The {@link StoredFormat} of what was packed. */
+    int format() {
+        return hasBlocks ? StoredFormat.BLOCKS : 1;
     }
 
     /** True if the segment takes no further events, however well they pack. */
@@ -67,8 +74,9 @@ public final class SegmentPacker {
 
     private byte[] block(ArchiveCopy.Part part) {
         blocks.add(SegmentCodec.Block.of(part, length));
+        hasBlocks |= part.blockBytes() > 0;
         unpacked += part.excerpts().length;
-        return counted(SegmentCodec.block(part.excerpts()));
+        return counted(SegmentCodec.block(part.excerpts(), part.blockBytes()));
     }
 
     private byte[] end() {

@@ -296,6 +296,7 @@ class TierObjects {
             }
             StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
+            writer.admit(packer.format());
             figures.sends(stored.bytes());
             try {
                 writer.put(stored.name(), file);

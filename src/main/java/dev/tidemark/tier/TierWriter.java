@@ -15,6 +15,8 @@ final class TierWriter {
     private final Path data;
     private final AtomicLong files = new AtomicLong();
     private volatile long epoch;
+    /** The newest format that the store is known to be marked with; guarded by this. */
+    private int admitted = 1;
 
     TierWriter(ObjectStore store, OwnerLook look, Path data) {
         this.store = store;
@@ -25,6 +27,9 @@ final class TierWriter {
     /** Notes the owner's epoch, and removes the files that a killed process has left. */
     void begin(long ownersEpoch) throws IOException {
         epoch = ownersEpoch;
+        synchronized (this) {
+            admitted = 1;
+        }
         for (Path file : Disk.entries(data)) {
             if (String.valueOf(file.getFileName()).matches(SCRATCH + "\\d+\\.part")) {
                 Files.deleteIfExists(file);
@@ -39,6 +44,15 @@ final class TierWriter {
     /** A name for a file, which the caller must remove. */
     Path scratch() {
         return data.resolve(SCRATCH + files.incrementAndGet() + ".part");
+    }
+
+    /** Marks the store for an object in that format, unless it has the mark. */
+    synchronized void admit(int format) throws IOException {
+        if (format > admitted) {
+            look.unlessRecent();
+            FormatMark.admit(store, format, scratch());
+            admitted = format;
+        }
     }
 
     void put(String name, Path content) throws IOException {

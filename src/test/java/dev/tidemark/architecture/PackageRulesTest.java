@@ -81,22 +81,25 @@ class PackageRulesTest {
     static final ArchRule RUNTIME = mayUse("runtime");
 
     @ArchTest
+    static final ArchRule BLOCK = mayUse("block");
+
+    @ArchTest
     static final ArchRule STREAM = mayUse("stream");
 
     @ArchTest
     static final ArchRule CATALOG = mayUse("catalog");
 
     @ArchTest
-    static final ArchRule LIVELOG = mayUse("livelog");
+    static final ArchRule LIVELOG = mayUse("livelog", "block");
 
     @ArchTest
-    static final ArchRule ARCHIVE = mayUse("archive", "catalog");
+    static final ArchRule ARCHIVE = mayUse("archive", "block", "catalog");
 
     @ArchTest
     static final ArchRule TIER = mayUse("tier", "catalog", "archive", "stream");
 
     @ArchTest
-    static final ArchRule KEEPER = mayUse("keeper", "catalog", "stream", "livelog");
+    static final ArchRule KEEPER = mayUse("keeper", "block", "catalog", "stream", "livelog");
 
     @ArchTest
     static final ArchRule ADOPT = mayUse("adopt", "stream", "livelog", "keeper", "archive", "read");
@@ -152,6 +155,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule SHARD = mayUse(
             "shard",
+            "block",
             "catalog",
             "stream",
             "livelog",

@@ -18,8 +18,8 @@ final class FakeAppender implements StripeAppender {
     }
 
     @Override
-    public Future<Void> append(StripeId stripe, List<Event> events) {
-        List<Event> sent = List.copyOf(events);
+    public Future<Void> append(StripeId stripe, NewEntries entries) {
+        List<Event> sent = List.copyOf(entries.events());
         long bytes = sent.stream().mapToLong(event -> event.payload().length).sum();
         bytesInFlight += bytes;
         Future<Void> answered = connection.send(

@@ -3,10 +3,12 @@ package dev.tidemark.archive.check;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.OpenFiles;
 import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.archive.store.Recovery;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
@@ -189,6 +191,13 @@ public final class ArchiveCheck implements AutoCloseable {
         return bytesOfEarlier + (open == null ? 0 : open.at);
     }
 
+    /** Number of the first excerpt of a file that may not have been forced. */
+    private long firstUnforced(CheckedFiles.Start start) throws IOException {
+        try (RollFileScan end = new RollFileScan(folder.file(start.cycle()), excerptBytesMax)) {
+            return end.beforeLastKnown(Recovery.UNFORCED_MAX);
+        }
+    }
+
     /** Checks one excerpt of a file, or its beginning or end. */
     private void step(CheckedFiles.Start start) {
         try {
@@ -196,7 +205,7 @@ public final class ArchiveCheck implements AutoCloseable {
             if (open == null) {
                 filesSeen++;
                 scan = new RollFileScan(folder.file(start.cycle()), excerptBytesMax);
-                rules.begin(start, scan.header.lastKnown());
+                rules.begin(start, scan.header.spacing() != RollFileHeader.SPACING, () -> firstUnforced(start));
             } else if (proven.isBefore(start.content(), open.next)) {
                 rules.endOfFile(open, false);
                 closeFile(start);

@@ -1,15 +1,16 @@
 package dev.tidemark.archive.check;
 
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.check.CheckedFiles.Start;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
-import dev.tidemark.archive.store.Recovery;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.Finding.Kind;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import java.io.IOException;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -56,6 +57,8 @@ public final class CheckRules {
     private boolean beforeDoubted;
     /** Number of excerpts since the last waypoint that couldn't be read, at least. */
     private long damagedSinceWaypoint;
+    /** True if a damaged excerpt may have been a block, with any number of events. */
+    private boolean hasBlocks;
     /** True if an event came again since the last waypoint. */
     private boolean repeated;
     /** True if there was damage since the last good event, which explains missing ordinals. */
@@ -127,15 +130,21 @@ public final class CheckRules {
         newest = newestCycle;
     }
 
-    /** @param lastIndexed number of the last excerpt that the file's index knows */
-    void begin(Start start, long lastIndexed) {
+    /** Finds the first excerpt of a file that may not have been forced. */
+    interface Unforced {
+        long first() throws IOException;
+    }
+
+    /** @param forBlocks true if the file was made for blocks */
+    void begin(Start start, boolean forBlocks, Unforced unforced) throws IOException {
+        hasBlocks |= forBlocks;
         file = start;
         again = before != RollFiles.NONE && before == start.content();
         outOfRangeTold = start.cycle() != start.content();
         firstUnproven = Long.MAX_VALUE;
         if (start.content() == newest && proven.by() != ProvenEnd.By.SERVER) {
             boolean marked = proven.cycle() == newest;
-            firstUnproven = marked ? proven.count() : Math.max(0, lastIndexed - Recovery.UNFORCED_MAX);
+            firstUnproven = marked ? proven.count() : unforced.first();
         }
         if (!start.headerGood()) {
             String what = "has another header than was written; what follows could still be read";
@@ -240,8 +249,13 @@ public final class CheckRules {
         if (scan.number == 0 && !excerpt.isWaypoint()) {
             tellHere(Kind.COUNT, 0, excerpt.key(), "doesn't begin with a waypoint");
         }
-        if (excerpt.isEvent()) {
-            event(scan.number, excerpt);
+        if (excerpt.hasEvents()) {
+            hasBlocks |= excerpt.block() != null;
+            try {
+                excerpt.eachPart(event -> event(scan.number, event));
+            } catch (ArchiveException e) {
+                damaged(scan.number, "excerpt " + scan.number + " is damaged: " + e.getMessage());
+            }
         } else if (excerpt.isWaypoint()) {
             waypoint(scan.number, excerpt);
         } else if (excerpt.isMissing()) {
@@ -336,7 +350,7 @@ public final class CheckRules {
 
     private boolean isMiscounted(Excerpt waypoint) {
         long more = waypoint.eventsBefore() - events;
-        return more < 0 || more > damagedSinceWaypoint;
+        return more < 0 || (more > damagedSinceWaypoint && !(hasBlocks && damagedSinceWaypoint > 0));
     }
 
     /** Compares the waypoint at the start of a file with everything before it. */

@@ -119,7 +119,7 @@ final class CheckedFiles {
             Excerpt excerpt = scan.excerpt;
             if (found == RollFileScan.Found.END) {
                 break;
-            } else if (found == RollFileScan.Found.EXCERPT && excerpt.isEvent()) {
+            } else if (found == RollFileScan.Found.EXCERPT && excerpt.hasEvents()) {
                 // Older files don't tell their cycle. Their events do.
                 content = folder.rule().idsTellTime() ? folder.files().cycleOf(excerpt.key()) : cycle;
                 break;

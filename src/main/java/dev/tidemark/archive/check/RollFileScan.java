@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 
 /**
  * Reads a roll file from its first byte to its last excerpt, without the queue library and without ever writing. Nothing is mapped, nothing
@@ -111,8 +112,35 @@ final class RollFileScan implements AutoCloseable {
         }
     }
 
+    /**
+     * The lowest number from which the excerpts before the last place of the index span no more than a distance; see {@link Excerpt#span}.
+     * Something unreadable counts as 1. Leaves the scan anywhere.
+     */
+    long beforeLastKnown(int distance) throws IOException {
+        long left = distance;
+        for (long high = header.lastKnown(); high > 0; high -= header.spacing()) {
+            long low = high - header.spacing();
+            int[] spans = new int[header.spacing()];
+            Arrays.fill(spans, 1);
+            at = low == 0 ? 0 : header.place(low);
+            next = low;
+            for (Found found = at == 0 && low > 0 ? Found.END : read();
+                    found != Found.END && number < high;
+                    found = read()) {
+                spans[(int) (number - low)] = found == Found.EXCERPT ? excerpt.span() : 1;
+            }
+            for (int i = spans.length - 1; i >= 0; i--) {
+                left -= spans[i];
+                if (left < 0) {
+                    return low + i + 1;
+                }
+            }
+        }
+        return 0;
+    }
+
     private Found excerpt(int length) throws IOException {
-        if (next % RollFileHeader.SPACING == 0 && next > 0) {
+        if (next % header.spacing() == 0 && next > 0) {
             long known = header.place(next);
             if (known > at && isGood(known)) {
                 return breaks("the index has one that is good at byte " + known);
@@ -138,9 +166,9 @@ final class RollFileScan implements AutoCloseable {
     /** Handles a break of the chain at {@link #at}: the file ends there, or the index leads on. */
     private Found breaks(String reason) throws IOException {
         long last = header.lastKnown();
-        for (long candidate = (next / RollFileHeader.SPACING + 1) * RollFileHeader.SPACING;
+        for (long candidate = (next / header.spacing() + 1) * header.spacing();
                 candidate <= last;
-                candidate += RollFileHeader.SPACING) {
+                candidate += header.spacing()) {
             long known = header.place(candidate);
             if (known > at && isGood(known)) {
                 trouble = reason.isEmpty() ? "there is an end mark" : reason;

@@ -1,11 +1,15 @@
 package dev.tidemark.archive.format;
 
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Totals of everything that was ever archived, up to a place in the files. They move on with each excerpt: by the appending thread, or while
@@ -26,7 +30,7 @@ public final class ArchiveTotals {
     public long earlierBytes;
     /** Cycle of the file before that one, or {@link RollFiles#NONE}. */
     public int fileBefore = RollFiles.NONE;
-    /** Number of excerpts since the last waypoint. */
+    /** Distance from the last waypoint, see {@link Excerpt#span}. */
     public long sinceWaypoint;
 
     /** The part of the archive that the requests of producers are known from. */
@@ -91,8 +95,13 @@ public final class ArchiveTotals {
     }
 
     public void wrote(long newEnd) {
+        wrote(newEnd, 1);
+    }
+
+    /** Counts an excerpt with that {@link Excerpt#span}. */
+    public void wrote(long newEnd, int span) {
         count++;
-        sinceWaypoint++;
+        sinceWaypoint += span;
         end = newEnd;
     }
 
@@ -104,6 +113,27 @@ public final class ArchiveTotals {
         counter.last = Math.max(counter.last, ordinal);
     }
 
+    /** Counts an event, and its producer if it has one. */
+    public void event(Position id, int stripe, long ordinal, @Nullable EventExtras extras) {
+        event(id, stripe, ordinal);
+        if (extras != null && extras.producer() != null) {
+            producers.event(id);
+        }
+    }
+
+    private void events(Excerpt excerpt, Block block) {
+        if (block.isOneRun() && !block.hasExtras()) {
+            event(block.last(), block.stripe(), block.firstOrdinal() + block.count() - 1);
+            events += block.count() - 1;
+            counter(block.stripe()).events += block.count() - 1;
+            return;
+        }
+        BlockRows rows = excerpt.rows(block);
+        for (int i = 0; i < rows.count(); i++) {
+            event(rows.id(i), rows.stripe(i), rows.ordinal(i), rows.extras(i));
+        }
+    }
+
     public void missing(int stripe, OrdinalRange range, boolean lost) {
         Counter counter = counter(stripe);
         counter.before = counter.before.missing(range, lost);
@@ -111,8 +141,11 @@ public final class ArchiveTotals {
 
     /** Counts an excerpt that was read. A waypoint has the totals of everything before it. */
     public void read(Excerpt excerpt, long newEnd) {
-        wrote(newEnd);
-        if (excerpt.isEvent()) {
+        wrote(newEnd, excerpt.span());
+        Block block = excerpt.block();
+        if (block != null) {
+            events(excerpt, block);
+        } else if (excerpt.hasEvents()) {
             event(excerpt.key(), excerpt.stripe(), excerpt.ordinal());
             if (excerpt.hasProducer()) {
                 producers.event(excerpt.key());

@@ -5,8 +5,11 @@ import static dev.tidemark.archive.format.ExcerptCodec.intAt;
 import static dev.tidemark.archive.format.ExcerptCodec.longAt;
 import static dev.tidemark.archive.format.ExcerptCodec.shortAt;
 
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
@@ -16,13 +19,17 @@ import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +39,10 @@ public final class Excerpt {
     private byte[] bytes = new byte[ExcerptCodec.BUFFER_AT_FIRST];
     private int length;
     private String lastType = ContentType.JSON;
+    /** Null unless the excerpt is a block. */
+    private @Nullable Block block;
+    /** The block that was inflated last. A page often ends inside a block, and the next page comes soon. */
+    private WeakReference<BlockRows> inflated = new WeakReference<>(null);
 
     /** Gives a buffer for an excerpt of {@code wanted} bytes, to be filled before {@link #check}. */
     public byte[] room(int wanted) {
@@ -44,7 +55,10 @@ public final class Excerpt {
     /** True if the first {@code available} bytes of the buffer are an excerpt, by version, length and CRC. */
     public boolean check(int available) {
         length = 0;
-        if (available < HEAD_BYTES || bytes[0] != ExcerptCodec.VERSION) {
+        block = null;
+        boolean isBlock =
+                available >= HEAD_BYTES && kind() == ExcerptCodec.BLOCK && bytes[0] == ExcerptCodec.VERSION_OF_BLOCKS;
+        if (available < HEAD_BYTES || (bytes[0] != ExcerptCodec.VERSION && !isBlock)) {
             return false;
         }
         int claimed = intAt(bytes, ExcerptCodec.LENGTH_AT);
@@ -54,11 +68,16 @@ public final class Excerpt {
             return false;
         }
         length = claimed;
+        if (isBlock) {
+            block = Block.of(Arrays.copyOfRange(bytes, HEAD_BYTES, length));
+            return block != null && compareKey(block.last()) == 0;
+        }
         return keyMs() >= 0 && keySeq() >= 0;
     }
 
     /** Drops a buffer that a large event has made large. */
     public void trim() {
+        block = null;
         if (bytes.length > ExcerptCodec.BUFFER_KEPT) {
             bytes = new byte[ExcerptCodec.BUFFER_AT_FIRST];
             length = 0;
@@ -77,8 +96,73 @@ public final class Excerpt {
         return bytes[1];
     }
 
-    public boolean isEvent() {
-        return kind() == ExcerptCodec.EVENT;
+    /** True for an event, and for a block of events. The methods about one event are for the parts of a block: see {@link #anyPart}. */
+    public boolean hasEvents() {
+        return kind() == ExcerptCodec.EVENT || block != null;
+    }
+
+    /** The block; null for any other kind. It stays valid after the next read. */
+    public @Nullable Block block() {
+        return block;
+    }
+
+    /** Number of events in a block; 1 for any other kind. Distances in an archive are counted so, because that bounds their bytes. */
+    public int span() {
+        return block == null ? 1 : block.count();
+    }
+
+    /** Id of the first event in a block; the key of any other kind. */
+    public Position firstKey() {
+        return block == null ? key() : block.first();
+    }
+
+    /** Inflates a block that an excerpt gave. */
+    public BlockRows rows(Block of) {
+        BlockRows rows = inflated.get();
+        if (rows == null || !Arrays.equals(rows.block().bytes(), of.bytes())) {
+            rows = inflate(of);
+            inflated = new WeakReference<>(rows);
+        }
+        return rows;
+    }
+
+    /** @throws ArchiveException if that fails although the CRCs are right, which no fault of a disk explains */
+    public static BlockRows inflate(Block block) {
+        BlockRows rows = block.rows();
+        if (rows == null) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the " + block + " can't be inflated");
+        }
+        return rows;
+    }
+
+    /**
+     * Looks for a part that is wanted. The parts of a block are its events, each as an excerpt of its own that is valid during the call. Any
+     * other excerpt is its only part.
+     */
+    public boolean anyPart(Predicate<Excerpt> wanted) {
+        if (block == null) {
+            return wanted.test(this);
+        }
+        BlockRows rows = rows(block);
+        ExcerptCodec codec = new ExcerptCodec();
+        Excerpt part = new Excerpt();
+        for (int i = 0; i < rows.count(); i++) {
+            codec.event(rows.stripe(i), rows.event(i));
+            part.bytes = codec.bytes();
+            part.length = codec.length();
+            if (wanted.test(part)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Gives all parts to {@code taker}; see {@link #anyPart}. */
+    public void eachPart(Consumer<Excerpt> taker) {
+        var unused = anyPart(part -> {
+            taker.accept(part);
+            return false;
+        });
     }
 
     public boolean isMissing() {
@@ -105,7 +189,7 @@ public final class Excerpt {
         return longAt(bytes, ExcerptCodec.KEY_AT + 8);
     }
 
-    /** Id of the event; in an excerpt of another kind, id of the event before it. */
+    /** Id of the event, or of the last one in a block; in an excerpt of another kind, id of the event before it. */
     public Position key() {
         return new Position(keyMs(), keySeq());
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.format;
 
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.block.Block;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
@@ -71,6 +72,9 @@ import org.jspecify.annotations.Nullable;
  *  ({@link StripeCount}), i64 each: archived before there were counts, events, lost ordinals, voided ones. With flag 2, CYCLE,
  *  the waypoint's own cycle follows, i64, so that a file tells its name. With flag 1, GENERATION, the last 8 bytes are the
  *  number of the stream's generation, i64, so that a file tells to which stream it belongs.
+ *
+ *  kind 5, block: some events with rising ids, as a {@link Block} from byte 32 on. The key is the id of the last one, and the
+ *  stripe that of the first. Its version is 2, so a reader that doesn't know blocks tells a gap.
  * </pre>
  *
  * Readers skip kinds that they don't know. An excerpt of another version counts as damaged.
@@ -82,6 +86,8 @@ public final class ExcerptCodec {
     static final byte MISSING = 2;
     static final byte PRODUCERS = 3;
     public static final byte WAYPOINT = 4;
+    static final byte BLOCK = 5;
+    static final byte VERSION_OF_BLOCKS = 2;
 
     static final int LATE = 1;
     static final int ENTRY = 1 << 1;
@@ -149,9 +155,11 @@ public final class ExcerptCodec {
 
     /** An upper bound of the bytes that an event's excerpt takes. */
     public static int bytesMax(Chunk chunk, int i) {
-        EventExtras extras = chunk.extras(i);
-        int fixed = HEAD_BYTES + 8 + 16 + 8 + 2 + chunk.type(i).length();
-        return fixed + chunk.payloadLength(i) + (extras == null ? 0 : bytesMax(extras));
+        return bytesMax(chunk.type(i), chunk.payloadLength(i), chunk.extras(i));
+    }
+
+    private static int bytesMax(String type, int payloadLength, @Nullable EventExtras extras) {
+        return HEAD_BYTES + 8 + 16 + 8 + 2 + type.length() + payloadLength + (extras == null ? 0 : bytesMax(extras));
     }
 
     private static int bytesMax(EventExtras extras) {
@@ -166,13 +174,31 @@ public final class ExcerptCodec {
     /** Writes an event. Besides the payload, its excerpt may take {@link #OVERHEAD_BYTES_MAX}. */
     public void event(Chunk chunk, int i) {
         begin(bytesMax(chunk, i));
-        Position entry = chunk.entry(i);
-        long time = chunk.time(i);
-        String type = chunk.type(i);
-        EventExtras extras = chunk.extras(i);
-        int flags = chunk.late(i) ? LATE : 0;
-        to.putLong(chunk.ordinal(i));
-        if (entry.ms() != chunk.ms(i) || entry.seq() != chunk.seq(i)) {
+        Position id = chunk.position(i);
+        int flags = describe(id, chunk.entry(i), chunk.ordinal(i), chunk.time(i), chunk.type(i), chunk.extras(i));
+        to.put(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
+        finish(EVENT, flags | (chunk.late(i) ? LATE : 0), chunk.stripe(i), id.ms(), id.seq());
+    }
+
+    /** Writes an event of a block as an excerpt of its own. */
+    void event(int stripe, Event event) {
+        begin(bytesMax(event.type(), event.payload().length, event.extras()));
+        int flags = describe(event.id(), event.entry(), event.ordinal(), event.time(), event.type(), event.extras());
+        to.put(event.payload());
+        finish(
+                EVENT,
+                flags | (event.late() ? LATE : 0),
+                stripe,
+                event.id().ms(),
+                event.id().seq());
+    }
+
+    /** Writes all that stands before an event's payload; returns the flags that announce it. */
+    private int describe(
+            Position id, Position entry, long ordinal, long time, String type, @Nullable EventExtras extras) {
+        int flags = 0;
+        to.putLong(ordinal);
+        if (!entry.equals(id)) {
             flags |= ENTRY;
             put(entry);
         }
@@ -184,11 +210,14 @@ public final class ExcerptCodec {
             flags |= TYPE;
             putText(ascii(type));
         }
-        if (extras != null) {
-            flags |= put(extras);
-        }
-        to.put(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
-        finish(EVENT, flags, chunk.stripe(i), chunk.ms(i), chunk.seq(i));
+        return extras == null ? flags : flags | put(extras);
+    }
+
+    /** Writes the events of a block. */
+    public void block(Block block) {
+        begin(HEAD_BYTES + block.bytes().length);
+        to.put(block.bytes());
+        finish(BLOCK, 0, block.stripe(), block.last().ms(), block.last().seq());
     }
 
     /** Writes what only few events have; returns the flags that announce it. */
@@ -273,7 +302,10 @@ public final class ExcerptCodec {
 
     private void finish(byte kind, int flags, int stripe, long ms, long seq) {
         int end = to.position();
-        to.put(0, VERSION).put(1, kind).put(2, (byte) flags).put(3, (byte) 0);
+        to.put(0, kind == BLOCK ? VERSION_OF_BLOCKS : VERSION)
+                .put(1, kind)
+                .put(2, (byte) flags)
+                .put(3, (byte) 0);
         to.putInt(LENGTH_AT, end).putInt(STRIPE_AT, stripe);
         to.putLong(KEY_AT, ms).putLong(KEY_AT + 8, seq);
         to.putInt(CRC_AT, crc(crc, bytes, end));

@@ -7,12 +7,14 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
  * The start of a roll file as the queue library writes it, with the file's index, read without the library. A file with another start must
  * be kept from the library. For a file that seems unfinished, the library waits. Because of a damaged one, it opens nothing or puts an empty
- * file in its place. The index has the place of every 256th excerpt.
+ * file in its place. The index has the place of every 256th excerpt, or of every 16th in a file that was made for
+ * blocks.
  *
  * <pre>
  *   0x40 position of the last excerpt     0xf0 first level: positions of pages, 8 bytes each
@@ -32,10 +34,12 @@ public final class RollFileHeader {
 
     /** Number of excerpts from one place in the index to the next. */
     public static final int SPACING = 256;
+    /** The same in a file for blocks. A read walks from such a place on, and damage between two places can hide all up to the next. */
+    public static final int SPACING_OF_BLOCKS = 16;
 
     private static final int PLACES = 4 << 10;
-    /** Number of pages that are read. Each is for a million excerpts. */
-    private static final int PAGES_MAX = 256;
+    /** Greatest number of pages. */
+    private static final int PAGES_MAX = 4 << 10;
 
     private static final int PAGES_AT = 0xf0;
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
@@ -57,6 +61,10 @@ public final class RollFileHeader {
                     + "cc696e64657853706163696e67a50001cb696e64657832496e6465788fa7c800000000000000"
                     + "c96c617374496e6465788e00000000a70000000000000000ca64617461466f726d6174a101000000");
 
+    /** The bytes from {@link #SPACING_AT} on in which the start of a file for blocks differs. */
+    private static final byte[] FOR_BLOCKS = HexFormat.of().parseHex("a110cb696e64657832496e6465788f8f");
+
+    private static final int SPACING_AT = 0x87;
     private static final int WRITE_POSITION_AT = 0x40;
     private static final int WRITE_POSITION_END = 0x50;
     private static final int LAST_INDEX_AT = 0xb0;
@@ -65,17 +73,27 @@ public final class RollFileHeader {
     private final FileChannel channel;
     private final long size;
     private final ByteBuffer start;
-    private final long[] pages = new long[PAGES_MAX];
+    private final long[] pages;
+    private final int spacing;
     private ByteBuffer places = NO_PLACES;
     private int placesOf = -1;
 
     public RollFileHeader(FileChannel channel) throws IOException {
         this.channel = channel;
         size = channel.size();
-        start = read(0, LENGTH_MAX);
-        for (int i = 0; i < PAGES_MAX && PAGES_AT + 8 * i + 8 <= start.limit(); i++) {
-            pages[i] = start.getLong(PAGES_AT + 8 * i);
-        }
+        ByteBuffer first = read(0, LENGTH_MAX);
+        boolean goesOn = first.limit() == LENGTH_MAX && first.getLong(LENGTH_MAX - 8) != 0;
+        start = goesOn ? read(0, PAGES_AT + 8 * PAGES_MAX) : first;
+        pages = new long[Math.max(0, start.limit() - PAGES_AT) / 8];
+        Arrays.setAll(pages, i -> start.getLong(PAGES_AT + 8 * i));
+        boolean forBlocks = start.limit() >= SPACING_AT + FOR_BLOCKS.length
+                && start.slice(SPACING_AT, FOR_BLOCKS.length).equals(ByteBuffer.wrap(FOR_BLOCKS));
+        spacing = forBlocks ? SPACING_OF_BLOCKS : SPACING;
+    }
+
+    /** Number of excerpts from one place in this file's index to the next. */
+    public int spacing() {
+        return spacing;
     }
 
     public static Verdict check(Path file) throws IOException {
@@ -91,11 +109,12 @@ public final class RollFileHeader {
         int word = start.getInt(0);
         int length = word & ~(NOT_COMPLETE | META_DATA);
         boolean ready = (word & NOT_COMPLETE) == 0 && (word & META_DATA) != 0;
-        if (!ready || length < LENGTH_MIN || length > start.limit() - 4 || !hasType()) {
+        if (!ready || length < LENGTH_MIN || length > Math.min(start.limit(), LENGTH_MAX) - 4 || !hasType()) {
             return Verdict.BAD;
         }
         if (!isKnown(0, WRITE_POSITION_AT)
-                || !isKnown(WRITE_POSITION_END, LAST_INDEX_AT)
+                || !isKnown(WRITE_POSITION_END, SPACING_AT)
+                || !isKnown(SPACING_AT + (spacing == SPACING ? 0 : FOR_BLOCKS.length), LAST_INDEX_AT)
                 || !isKnown(LAST_INDEX_END, KNOWN.length)) {
             return Verdict.UNKNOWN;
         }
@@ -118,7 +137,7 @@ public final class RollFileHeader {
 
     /** Checks the index's addresses. The library follows them unchecked, and a wild one makes it believe that the file is that large. */
     private boolean isIndexSound() throws IOException {
-        for (int page = 0; page < PAGES_MAX; page++) {
+        for (int page = 0; page < pages.length; page++) {
             if (!isInside(pages[page])) {
                 return false;
             }
@@ -152,23 +171,23 @@ public final class RollFileHeader {
         return false;
     }
 
-    /** The place of an excerpt whose number is a multiple of {@link #SPACING}; 0 if that isn't known. */
+    /** The place of an excerpt whose number is a multiple of {@link #spacing}; 0 if that isn't known. */
     public long place(long number) throws IOException {
-        long slot = number / SPACING;
+        long slot = number / spacing;
         int at = (int) (slot % PLACES) * 8;
-        ByteBuffer ofPage = slot / PLACES < PAGES_MAX ? places((int) (slot / PLACES)) : NO_PLACES;
+        ByteBuffer ofPage = slot / PLACES < pages.length ? places((int) (slot / PLACES)) : NO_PLACES;
         long place = at + 8 <= ofPage.limit() ? ofPage.getLong(at) : 0;
         return isInside(place) ? place : 0;
     }
 
-    /** The number of the last excerpt whose place is known, a multiple of {@link #SPACING}; 0 if there is none. */
+    /** The number of the last excerpt whose place is known, a multiple of {@link #spacing}; 0 if there is none. */
     public long lastKnown() throws IOException {
-        for (int page = PAGES_MAX - 1; page >= 0; page--) {
+        for (int page = pages.length - 1; page >= 0; page--) {
             ByteBuffer ofPage = places(page);
             for (int at = ofPage.limit() / 8 * 8 - 8; at >= 0; at -= 8) {
                 long place = ofPage.getLong(at);
                 if (place != 0 && isInside(place)) {
-                    return ((long) page * PLACES + at / 8) * SPACING;
+                    return ((long) page * PLACES + at / 8) * spacing;
                 }
             }
         }

@@ -3,11 +3,13 @@ package dev.tidemark.archive.queue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import net.openhft.chronicle.bytes.Bytes;
@@ -35,6 +37,8 @@ public final class ExcerptReader {
 
     private static final int INDEX_SPACING = 256;
     private static final int JUMPS_MAX = 256;
+    /** Greatest number of excerpts that a walk backwards reads in a row. */
+    private static final int GROUP_MAX = 4_096;
 
     private final SingleChronicleQueue queue;
     private final ArchiveFolder folder;
@@ -149,6 +153,14 @@ public final class ExcerptReader {
     public long jump(int cycle, long number, long count) {
         long step = INDEX_SPACING;
         long at = (number / INDEX_SPACING + 1) * INDEX_SPACING;
+        // A file for blocks has places in between. In another file, these are found only if the damage isn't in the
+        // way.
+        int fine = RollFileHeader.SPACING_OF_BLOCKS;
+        for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
+            if (read(cycle, near) == Found.EXCERPT) {
+                return near;
+            }
+        }
         for (int i = 0; i < JUMPS_MAX && at < count; i++) {
             if (read(cycle, at) == Found.EXCERPT) {
                 return at;
@@ -157,6 +169,34 @@ public final class ExcerptReader {
             step = i < 16 ? step : step * 2;
         }
         return -1;
+    }
+
+    /**
+     * Goes back from a place by a distance, as {@link Excerpt#span} counts it. Something unreadable counts as 1.
+     *
+     * @return the lowest number from which the excerpts below {@code end} span no more than that; 0 if the file is shorter
+     */
+    public long back(int cycle, long end, long distance) {
+        long left = distance;
+        long high = end;
+        for (int group = RollFileHeader.SPACING_OF_BLOCKS; high > 0; group = Math.min(2 * group, GROUP_MAX)) {
+            long low = (high - 1) / group * group;
+            int[] spans = new int[(int) (high - low)];
+            Arrays.fill(spans, 1);
+            Found found = Found.EXCERPT;
+            for (int i = 0; i < spans.length && found != Found.NOTHING; i++) {
+                found = read(cycle, low + i);
+                spans[i] = found == Found.EXCERPT ? excerpt.span() : 1;
+            }
+            for (int i = spans.length - 1; i >= 0; i--) {
+                left -= spans[i];
+                if (left < 0) {
+                    return low + i + 1;
+                }
+            }
+            high = low;
+        }
+        return 0;
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.tidemark.archive.queue;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import java.io.IOException;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -73,6 +74,11 @@ public final class OpenQueue {
      * @param newest the highest cycle in the folder, or {@link RollFiles#NONE}
      */
     public static OpenQueue open(ArchiveFolder folder, int newest, int blockBytes) {
+        return open(folder, newest, blockBytes, RollFileHeader.SPACING);
+    }
+
+    /** Opens the files like {@link #open(ArchiveFolder, int, int)}, with the spacing of the index for new ones. */
+    public static OpenQueue open(ArchiveFolder folder, int newest, int blockBytes, int spacing) {
         boolean full = folder.path().toFile().getUsableSpace() < FREE_BYTES_MIN;
         if (!full) {
             folder.dropMetadata();
@@ -81,6 +87,7 @@ public final class OpenQueue {
         try {
             SingleChronicleQueue queue = SingleChronicleQueueBuilder.binary(folder.path())
                     .rollCycle(folder.files().rollCycle())
+                    .indexSpacing(spacing)
                     .timeProvider(clockMs::get)
                     .blockSize(blockBytes)
                     .timeoutMS(TIMEOUT_MS)
@@ -106,6 +113,11 @@ public final class OpenQueue {
     /** True if only the owner holds the files open. */
     public boolean isIdle() {
         return users.get() == 1;
+    }
+
+    /** The spacing of the index in new files. */
+    public int spacing() {
+        return queue.indexSpacing();
     }
 
     public SearchMarks marks() {

@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
@@ -15,7 +16,6 @@ import java.util.List;
 final class ArchiveRead {
     private static final int EVENTS_AT_FIRST = 1_024;
     private static final int SLAB_AT_FIRST = 64 << 10;
-    private static final int BLOCK = 256;
 
     private final ReaderLease lease;
     private final Generation generation;
@@ -75,20 +75,27 @@ final class ArchiveRead {
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
         ExcerptAddress behind = new ArchiveSearch(lease).firstAbove(before.previous());
-        long high = behind.index();
+        // The excerpt there may be a block that begins before the position.
+        boolean straddles = behind.index() < lease.count(lease.fileOf(behind.cycle()))
+                && reader.read(behind.cycle(), behind.index()) == Found.EXCERPT
+                && reader.excerpt().firstKey().isBefore(before);
+        long high = behind.index() + (straddles ? 1 : 0);
+        int group = RollFileHeader.SPACING_OF_BLOCKS;
         for (int file = lease.fileOf(behind.cycle()); file >= 0; file--) {
             for (long low; high > 0; high = low) {
-                low = (high - 1) / BLOCK * BLOCK;
+                low = (high - 1) / group * group;
+                group = RollFileHeader.SPACING;
                 Found found = Found.EXCERPT;
                 for (long i = low; i < high && found != Found.NOTHING; i++) {
                     found = reader.read(lease.cycle(file), i);
                     if (found == Found.EXCERPT) {
                         start.add(reader.excerpt());
+                        group = reader.excerpt().block() == null ? group : RollFileHeader.SPACING_OF_BLOCKS;
                     } else {
                         start.addHole();
                     }
                 }
-                if (start.takeBlock()) {
+                if (start.takeGroup()) {
                     return;
                 }
             }

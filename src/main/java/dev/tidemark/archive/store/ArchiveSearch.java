@@ -5,6 +5,8 @@ import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Finds the place of a position: first the file, by its range of time, then the excerpt, by binary search. */
 public final class ArchiveSearch {
@@ -22,7 +24,7 @@ public final class ArchiveSearch {
 
     /**
      * The place where a walk over everything above {@code after} starts: behind the last good event at or below {@code after}. Holes and
-     * missing ordinals in between belong to what follows.
+     * missing ordinals in between belong to what follows. If that event isn't the last of its block, the walk starts with the block.
      */
     public ExcerptAddress startAfter(Position after) {
         ExcerptAddress hint = lease.marks().behind(after);
@@ -31,15 +33,25 @@ public final class ArchiveSearch {
         }
         ExcerptAddress above = firstAbove(after);
         int file = lease.fileOf(above.cycle());
+        if (above.index() < lease.count(file)
+                && reader.read(above.cycle(), above.index()) == Found.EXCERPT
+                && !reader.excerpt().firstKey().isAfter(after)) {
+            return above;
+        }
         return beforeHoles(file, above.index());
     }
 
     /** Entry id of the event with this ordinal, which lies above {@code after}; {@link Position#ZERO} if it isn't there. */
     Position entryOf(int stripe, long ordinal, Position after) {
-        boolean found = lease.find(
+        List<Position> entries = new ArrayList<>();
+        lease.find(
                 startAfter(after),
-                excerpt -> excerpt.isEvent() && excerpt.stripe() == stripe && excerpt.ordinal() == ordinal);
-        return found ? reader.excerpt().entry() : Position.ZERO;
+                excerpt -> excerpt.anyPart(part -> part.hasEvents()
+                        && part.compareKey(after) > 0
+                        && part.stripe() == stripe
+                        && part.ordinal() == ordinal
+                        && entries.add(part.entry())));
+        return entries.isEmpty() ? Position.ZERO : entries.get(0);
     }
 
     /** The first place in the file with a key above {@code after}, or an unreadable place before it; the file's end if there is none. */
@@ -113,7 +125,7 @@ public final class ArchiveSearch {
         long step = SPACING;
         while (at > 0) {
             Found found = reader.read(cycle, at - 1);
-            if (found == Found.EXCERPT && reader.excerpt().isEvent()) {
+            if (found == Found.EXCERPT && reader.excerpt().hasEvents()) {
                 return new ExcerptAddress(cycle, at);
             }
             if (found == Found.EXCERPT) {

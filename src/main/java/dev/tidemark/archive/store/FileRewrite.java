@@ -3,14 +3,17 @@ package dev.tidemark.archive.store;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.queue.OpenQueue;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 
 /** Writes the good prefix of a roll file into a new one that takes its place. */
 final class FileRewrite {
@@ -48,7 +51,7 @@ final class FileRewrite {
         ArchiveFolder aside = folder.at(directory);
         ArchiveTotals copied = new ArchiveTotals();
         copied.roll(to.cycle);
-        OpenQueue queue = OpenQueue.open(aside, to.cycle, blockBytes);
+        OpenQueue queue = OpenQueue.open(aside, to.cycle, blockBytes, spacingOf(old));
         try {
             copy(from, to.count, queue, copied);
         } catch (IOException | RuntimeException | Error e) {
@@ -65,6 +68,12 @@ final class FileRewrite {
         Disk.deleteTree(directory);
         to.count = copied.count;
         to.end = copied.end;
+    }
+
+    private static int spacingOf(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            return new RollFileHeader(channel).spacing();
+        }
     }
 
     private static void copy(ExcerptReader from, long count, OpenQueue queue, ArchiveTotals copied) throws IOException {

@@ -3,6 +3,8 @@ package dev.tidemark.archive.store;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -81,7 +83,16 @@ public final class ForwardPage {
     @CanIgnoreReturnValue
     public boolean take(Excerpt excerpt, boolean oldest) {
         int before = events.count();
-        if (excerpt.isEvent()) {
+        Block block = excerpt.block();
+        if (block != null) {
+            if (block.last().isAfter(seen)) {
+                if (hole) {
+                    damagedUpTo(block.first().previous());
+                }
+                events(excerpt, block);
+            }
+            hole = false;
+        } else if (excerpt.hasEvents()) {
             if (excerpt.compareKey(seen) > 0) {
                 Position id = excerpt.key();
                 if (hole) {
@@ -108,6 +119,24 @@ public final class ForwardPage {
             excerpt.addTo(events);
             bytes += excerpt.weight();
             seen = id;
+        }
+    }
+
+    private void events(Excerpt excerpt, Block block) {
+        done |= block.first().isAfter(limit);
+        if (done || (block.first().isAfter(seen) && !hasRoom())) {
+            return;
+        }
+        BlockRows rows = excerpt.rows(block);
+        for (int i = rows.firstAfter(seen); i < rows.count() && !done; i++) {
+            Position id = rows.id(i);
+            if (id.isAfter(limit)) {
+                done = true;
+            } else if (hasRoom()) {
+                rows.addTo(events, i);
+                bytes += ArchivePage.weight(rows.type(i), rows.payloadLength(i));
+                seen = id;
+            }
         }
     }
 

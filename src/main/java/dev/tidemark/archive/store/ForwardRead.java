@@ -42,7 +42,8 @@ final class ForwardRead {
                     index++;
                     if (page.take(reader.excerpt(), file == 0 && index == 1)) {
                         fileBehind = file;
-                        indexBehind = index;
+                        // The next page may have to go on inside a block.
+                        indexBehind = reader.excerpt().compareKey(page.seen()) > 0 ? index - 1 : index;
                     }
                 }
                 case DAMAGED -> {

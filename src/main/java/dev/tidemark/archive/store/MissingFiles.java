@@ -91,7 +91,9 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
 
     /** The first event of a file; {@link Position#ZERO} if it has none that can be read. */
     static Position firstEvent(ExcerptReader reader, int cycle, long count) {
-        return reader.find(cycle, 0, count, Excerpt::isEvent) ? reader.excerpt().key() : Position.ZERO;
+        return reader.find(cycle, 0, count, Excerpt::hasEvents)
+                ? reader.excerpt().firstKey()
+                : Position.ZERO;
     }
 
     /** Totals up to the end of a file: those of its last waypoint, and the excerpts behind that. */
@@ -99,7 +101,7 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         ExcerptReader reader = lease.reader();
         ArchiveTotals totals = new ArchiveTotals();
         long count = lease.count(file);
-        for (long i = Math.max(0, count - Recovery.WINDOW); i < count; i++) {
+        for (long i = reader.back(lease.cycle(file), count, Recovery.WINDOW); i < count; i++) {
             if (reader.read(lease.cycle(file), i) != Found.EXCERPT) {
                 break;
             }

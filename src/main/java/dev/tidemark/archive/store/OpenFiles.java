@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.OpenQueue;
@@ -29,6 +30,7 @@ public final class OpenFiles {
     private int[] cycles = {};
 
     private boolean deleted;
+    private int spacing = RollFileHeader.SPACING;
 
     OpenFiles(StreamArchive owner, Archive archive, ArchiveFolder folder) {
         this.owner = owner;
@@ -82,7 +84,7 @@ public final class OpenFiles {
             OpenQueue current = queue;
             if (current == null) {
                 owner.proveFolder();
-                current = OpenQueue.open(folder, newestCycle(), archive.blockBytes());
+                current = OpenQueue.open(folder, newestCycle(), archive.blockBytes(), spacing);
                 queue = current;
             }
             lease = new ReaderLease(current, cycles, owner.view(), this);
@@ -138,11 +140,15 @@ public final class OpenFiles {
         }
     }
 
-    /** Closes files that are open for reading only, so that the next lease can open them for writing: there may be space again. */
-    void reopenIfReadOnly() {
+    /**
+     * Closes files that aren't open as a write needs them, so that the next lease opens them again. They may be open for reading only
+     * though there is space again, or a new file would get another index.
+     */
+    void reopenForWriting(boolean blocks) {
         synchronized (opening) {
             OpenQueue current = queue;
-            if (current != null && current.isReadOnly()) {
+            spacing = blocks ? RollFileHeader.SPACING_OF_BLOCKS : RollFileHeader.SPACING;
+            if (current != null && (current.isReadOnly() || current.spacing() != spacing)) {
                 retire();
             }
         }

@@ -1,24 +1,29 @@
 package dev.tidemark.archive.store;
 
+import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Finds the oldest event of a page that ends before a position, in blocks of excerpts from the newest to the oldest. One thread. */
+/** Finds the oldest event of a page that ends before a position, in groups of excerpts from the newest to the oldest. One thread. */
 public final class PageStart {
     private final Position before;
     private final Position from;
     private final int eventsMax;
     private final int bytesMax;
-    private final List<Candidate> block = new ArrayList<>();
+    private final List<Candidate> group = new ArrayList<>();
     private int events;
     private long bytes;
     private Position first;
     private boolean more;
 
-    /** Something that a page may begin with, or that lies before it; the weight is 0 if it isn't an event. */
-    private record Candidate(Position id, long weight) {}
+    /** Something that a page may begin with, or that lies before it; the weight is 0 if it isn't one event. A block is inflated only if the search reaches it. */
+    private record Candidate(
+            Position id, long weight, @Nullable Block block) {}
 
     /**
      * @param before the page has events below it
@@ -46,41 +51,58 @@ public final class PageStart {
         return more;
     }
 
-    /** Adds the next excerpt of the present block, in rising order. */
+    /** Adds the next excerpt of the present group, in rising order. */
     public void add(Excerpt excerpt) {
-        if (excerpt.isEvent()) {
-            block.add(new Candidate(excerpt.key(), excerpt.weight()));
+        if (excerpt.block() != null) {
+            group.add(new Candidate(excerpt.key(), 0, excerpt.block()));
+        } else if (excerpt.hasEvents()) {
+            group.add(new Candidate(excerpt.key(), excerpt.weight(), null));
         } else if (excerpt.isLost()) {
-            block.add(new Candidate(Position.max(excerpt.missingThrough(), excerpt.key()), 0));
+            group.add(new Candidate(Position.max(excerpt.missingThrough(), excerpt.key()), 0, null));
         }
     }
 
     /** Adds something that can't be read. */
     public void addHole() {
-        block.add(new Candidate(before.previous(), 0));
+        group.add(new Candidate(before.previous(), 0, null));
     }
 
-    /** Takes the block's events from the newest on; true if the search is over. The next block is the one before. */
-    public boolean takeBlock() {
-        for (int i = block.size() - 1; i >= 0; i--) {
-            Candidate candidate = block.get(i);
-            boolean inRange = candidate.id.compareTo(from) >= 0;
-            if (isFull() && inRange) {
-                more = true;
+    /** Takes the group's events from the newest on; true if the search is over. The next group is the one before. */
+    public boolean takeGroup() {
+        for (int i = group.size() - 1; i >= 0; i--) {
+            Candidate candidate = group.get(i);
+            if (candidate.block == null ? take(candidate.id, candidate.weight) : take(candidate.block)) {
                 return true;
             }
-            if (candidate.weight > 0) {
-                if (!inRange) {
-                    return true;
-                }
-                if (candidate.id.isBefore(before)) {
-                    events++;
-                    bytes += candidate.weight;
-                    first = candidate.id;
-                }
+        }
+        group.clear();
+        return false;
+    }
+
+    private boolean take(Block block) {
+        if (isFull() || block.last().isBefore(from)) {
+            return take(block.last(), 1);
+        }
+        BlockRows rows = Excerpt.inflate(block);
+        for (int i = rows.count() - 1; i >= 0; i--) {
+            if (take(rows.id(i), ArchivePage.weight(rows.type(i), rows.payloadLength(i)))) {
+                return true;
             }
         }
-        block.clear();
         return false;
+    }
+
+    private boolean take(Position id, long weight) {
+        boolean inRange = id.compareTo(from) >= 0;
+        if (isFull() && inRange) {
+            more = true;
+            return true;
+        }
+        if (weight > 0 && inRange && id.isBefore(before)) {
+            events++;
+            bytes += weight;
+            first = id;
+        }
+        return weight > 0 && !inRange;
     }
 }

@@ -44,7 +44,7 @@ public final class ProducerScan {
                     }
                 }
             }
-        } else if (excerpt.isEvent() && excerpt.hasProducer()) {
+        } else if (excerpt.hasEvents() && excerpt.hasProducer()) {
             StoredRequest request = excerpt.storedRequest();
             if (request != null) {
                 ofStripe(excerpt.stripe()).add(request);

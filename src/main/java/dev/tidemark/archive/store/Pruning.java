@@ -161,7 +161,7 @@ public final class Pruning {
         ExcerptReader reader = lease.reader();
         for (long i = lease.count(file) - 1; i >= 0; i--) {
             if (reader.read(lease.cycle(file), i) != Found.EXCERPT
-                    || reader.excerpt().isEvent()) {
+                    || reader.excerpt().hasEvents()) {
                 return false;
             }
             if (reader.excerpt().isLost()) {

@@ -95,7 +95,7 @@ public final class ReaderLease implements AutoCloseable {
     private @Nullable Position startOf(int file) {
         Position before = lastBefore(file);
         boolean hasOther = before == null && reader.find(cycles[file], 0, count(file), excerpt -> true);
-        return hasOther ? reader.excerpt().key() : before;
+        return hasOther ? reader.excerpt().firstKey() : before;
     }
 
     /** Number of excerpts of a file up to the view's end. */
@@ -135,15 +135,17 @@ public final class ReaderLease implements AutoCloseable {
         return false;
     }
 
-    /** Reads all excerpts from a place on with keys up to {@code through}, and passes over unreadable ones. */
+    /** Reads all parts of excerpts from a place on with keys up to {@code through}, and passes over unreadable ones. */
     public void each(ExcerptAddress start, Position through, Consumer<Excerpt> taker) {
-        find(start, excerpt -> {
-            if (excerpt.compareKey(through) > 0) {
-                return true;
-            }
-            taker.accept(excerpt);
-            return false;
-        });
+        find(
+                start,
+                excerpt -> excerpt.anyPart(part -> {
+                    if (part.compareKey(through) > 0) {
+                        return true;
+                    }
+                    taker.accept(part);
+                    return false;
+                }));
     }
 
     /**

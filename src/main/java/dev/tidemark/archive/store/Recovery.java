@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
  * The new file replaces the old one, which is kept as {@code .damaged}. Nothing is ever appended behind an excerpt that isn't trusted.
  */
 public final class Recovery {
-    /** Greatest number of excerpts that are appended without a force. */
+    /** Greatest distance that is appended without a force. Distances count excerpts, and a block as its events. */
     public static final int UNFORCED_MAX = 2 * Limits.SLICE_EVENTS_MAX;
-    /** Greatest number of excerpts between two waypoints, give or take a slice. */
+    /** Greatest distance between two waypoints, give or take a slice. */
     static final int WAYPOINT_EVERY = 8_192;
 
-    /** Number of excerpts at the end that are read again: all that may be unforced, and one waypoint before them. */
+    /** Distance from the end that is read again: all that may be unforced, and one waypoint before them. */
     public static final int WINDOW = UNFORCED_MAX + WAYPOINT_EVERY + 2 * Limits.SLICE_EVENTS_MAX;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
@@ -128,10 +128,12 @@ public final class Recovery {
             readOn(end, reader, marker.count);
             return end;
         }
-        long forced = indexed - UNFORCED_MAX;
-        long start = indexed - WINDOW;
+        long forced = reader.back(cycle, indexed, UNFORCED_MAX);
+        // A waypoint stands between the two.
+        long behindStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
+        long start = reader.back(cycle, behindStart, Limits.SLICE_EVENTS_MAX);
         if (start > 0 && reader.read(cycle, start) != Found.EXCERPT) {
-            start = reader.jump(cycle, start, forced - WAYPOINT_EVERY - Limits.SLICE_EVENTS_MAX);
+            start = reader.jump(cycle, start, behindStart);
         }
         ArchiveTotals end = new ArchiveTotals();
         end.cycle = cycle;
@@ -157,8 +159,10 @@ public final class Recovery {
             stop = reader.read(end.cycle, end.count);
             if (stop == Found.EXCERPT) {
                 Excerpt excerpt = reader.excerpt();
-                int order = excerpt.compareKey(end.last);
-                if (order < 0 || (order == 0 && excerpt.isEvent()) || excerpt.compareKey(through) > 0) {
+                int order = excerpt.block() == null
+                        ? excerpt.compareKey(end.last)
+                        : excerpt.firstKey().compareTo(end.last);
+                if (order < 0 || (order == 0 && excerpt.hasEvents()) || excerpt.compareKey(through) > 0) {
                     stop = Found.DAMAGED;
                     return totalsKnown;
                 }

@@ -6,10 +6,12 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.ProducerCheckpoint;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.OpenQueue;
-import dev.tidemark.event.EventExtras;
+import dev.tidemark.archive.store.SliceBlocks.Piece;
+import dev.tidemark.block.Block;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Chunk;
@@ -26,8 +28,8 @@ import java.util.TreeSet;
  * owner repairs the files and calls {@link #startAt}.
  */
 final class SliceWriter {
-    /** Number of excerpts for each page of the queue library's index: 4,096 places, one for every 256th excerpt. */
-    private static final long EXCERPTS_PER_INDEX_PAGE = 256L * 4_096;
+    /** Number of excerpts for each page of the queue library's index: 4,096 places, at the finer of the two spacings. */
+    private static final long EXCERPTS_PER_INDEX_PAGE = RollFileHeader.SPACING_OF_BLOCKS * 4_096L;
 
     private final OpenFiles files;
     private final Archive archive;
@@ -36,6 +38,8 @@ final class SliceWriter {
     private ArchiveTotals forced = new ArchiveTotals();
     private final TreeSet<Integer> touched = new TreeSet<>();
     private boolean directoryTouched;
+    /** Distance that was appended since the last force, see {@link dev.tidemark.archive.format.Excerpt#span}. */
+    private long unforced;
 
     SliceWriter(OpenFiles files, Archive archive, ArchiveFolder folder) {
         this.files = files;
@@ -49,6 +53,7 @@ final class SliceWriter {
         forced = end.copy();
         touched.clear();
         directoryTouched = false;
+        unforced = 0;
     }
 
     /** Id of the last event that is forced. */
@@ -74,36 +79,41 @@ final class SliceWriter {
         if (events == 0) {
             return;
         }
-        prepare(cycle, events, checkedBytes(slices, events, cycle));
+        check(slices, events, cycle);
+        List<Piece> pieces = archive.writesBlocks() ? SliceBlocks.of(slices) : List.of(new Piece(slices, null));
+        prepare(cycle, events, pieces.stream().mapToLong(Piece::bytesMax).sum());
         try (ReaderLease lease = files.lease()) {
             OpenQueue into = lease.queue();
-            for (Slice slice : slices) {
-                for (int i = slice.from(); i < slice.to(); i++) {
-                    event(slice.chunk(), i, into);
-                }
-            }
+            pieces.forEach(piece -> write(piece, into));
             into.codec().trim();
             into.checkPlace(appended);
         }
     }
 
-    private void event(Chunk chunk, int i, OpenQueue into) {
+    private void write(Piece piece, OpenQueue into) {
         ExcerptCodec codec = into.codec();
-        codec.event(chunk, i);
-        appended.wrote(into.write(appended.cycle, codec.bytes(), codec.length()));
-        appended.event(chunk.position(i), chunk.stripe(i), chunk.ordinal(i));
-        EventExtras extras = chunk.extras(i);
-        if (extras != null && extras.producer() != null) {
-            appended.producers.event(chunk.position(i));
+        Block block = piece.block();
+        if (block != null) {
+            codec.block(block);
+            appended.wrote(into.write(appended.cycle, codec.bytes(), codec.length()), block.count());
+        }
+        for (Slice slice : piece.events()) {
+            Chunk chunk = slice.chunk();
+            for (int i = slice.from(); i < slice.to(); i++) {
+                if (block == null) {
+                    codec.event(chunk, i);
+                    appended.wrote(into.write(appended.cycle, codec.bytes(), codec.length()));
+                }
+                appended.event(chunk.position(i), chunk.stripe(i), chunk.ordinal(i), chunk.extras(i));
+            }
         }
     }
 
-    /** The greatest number of bytes that a slice takes. Refuses one that doesn't fit behind the last, or into the file of {@code cycle}. */
-    private long checkedBytes(List<Slice> slices, int events, int cycle) {
+    /** Refuses a slice that doesn't fit behind the last, or into the file of {@code cycle}. */
+    private void check(List<Slice> slices, int events, int cycle) {
         if (events > Limits.SLICE_EVENTS_MAX) {
             throw refused("a slice of " + events + " events is too large; allowed are " + Limits.SLICE_EVENTS_MAX);
         }
-        long sum = 0;
         Position last = appended.last;
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
@@ -117,13 +127,11 @@ final class SliceWriter {
                     throw refused("event " + last + " takes up to " + bytes + " bytes; allowed are "
                             + archive.excerptBytesMax());
                 }
-                sum += bytes + 8;
             }
         }
         if (last.isAfter(folder.rule().last(cycle))) {
             throw refused(last + " isn't in the same roll file as the slice's first event");
         }
-        return sum;
     }
 
     private static ArchiveException refused(String message) {
@@ -172,7 +180,7 @@ final class SliceWriter {
         return folder.rule().last(cycleFor(first));
     }
 
-    /** Makes room in the file of {@code cycle}, which may be new, for excerpts of so many bytes. */
+    /** Makes room in the file of {@code cycle}, which may be new, for so many events or other excerpts, and their bytes. */
     private void prepare(int cycle, int excerpts, long bytes) throws IOException {
         if (archive.disk().usableBytes(folder.path()) < bytes + FileRewrite.FREE_BYTES_MIN) {
             throw new ArchiveException(
@@ -180,10 +188,10 @@ final class SliceWriter {
                     "less than " + (FileRewrite.FREE_BYTES_MIN >> 20) + " MiB would be left on the disk of " + folder);
         }
         boolean rolls = cycle != appended.cycle;
-        if (rolls || unforced() + excerpts > Recovery.UNFORCED_MAX) {
+        if (rolls || unforced + excerpts > Recovery.UNFORCED_MAX) {
             force();
         }
-        files.reopenIfReadOnly();
+        files.reopenForWriting(archive.writesBlocks());
         try (ReaderLease lease = files.lease()) {
             OpenQueue into = lease.queue();
             if (into.isReadOnly()) {
@@ -206,6 +214,7 @@ final class SliceWriter {
             if (appended.sinceWaypoint >= Recovery.WAYPOINT_EVERY) {
                 writeWaypoint(into);
             }
+            unforced += excerpts;
         }
     }
 
@@ -218,16 +227,13 @@ final class SliceWriter {
         into.codec().waypoint(folder.generation(), appended);
         write(into);
         appended.sinceWaypoint = 0;
+        unforced++;
     }
 
     private void write(OpenQueue into) {
         appended.wrote(
                 into.write(appended.cycle, into.codec().bytes(), into.codec().length()));
         into.checkPlace(appended);
-    }
-
-    private long unforced() {
-        return appended.cycle == forced.cycle ? appended.count - forced.count : appended.count;
     }
 
     /** Forces every file touched since the last force, and the directory if a file is new. Then reads the last excerpt back. */
@@ -250,6 +256,7 @@ final class SliceWriter {
         }
         touched.clear();
         directoryTouched = false;
+        unforced = 0;
         forced = appended.copy();
         if (folder.rule().idsTellTime()) {
             archive.reached(forced.last);

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 /**
  * The archive of one stream's incarnation on disk.
  *
- * <p>An archive is a row of roll files, one for each day or hour of event ids, and each event is one excerpt with a CRC. Every file begins
+ * <p>An archive is a row of roll files, one for each day or hour of event ids, of excerpts with a CRC: blocks of events, or single ones. Every file begins
  * with a waypoint, which has the totals of everything before it. So each file proves what the one before must hold.
  *
  * <p><b>An event comes in</b> with a slice of a fold. {@link SliceWriter} makes room on the disk ({@link Preallocation}), appends the slice,

@@ -6,6 +6,7 @@ import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.init.InitNote.State;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
 import dev.tidemark.tier.SideBySide;
@@ -117,6 +118,7 @@ public final class ClusterInit {
             }
             checkCopy(wanted);
             claimShards(contents.claim(), mark, ends);
+            markFormat();
             checkStill(note);
             write(note.in(goal));
         }
@@ -127,7 +129,7 @@ public final class ClusterInit {
 
     /** The note of earlier runs; null if there is none. */
     private @Nullable InitNote noteOfTarget() throws IOException {
-        List<Stored> claims = target.list("cluster/");
+        List<Stored> claims = withoutMarks("cluster/");
         if (claims.stream().anyMatch(claim -> !claim.name().equals(InitNote.NAME))) {
             throw new Refused("tier.url: a cluster has used this tier already, and nothing can be added to it;"
                     + " copy to an empty tier.url, for a cluster with an empty Redis");
@@ -250,7 +252,7 @@ public final class ClusterInit {
 
     /** Removes what doesn't count any more, and copies what is missing. False if the server has removed some of that meanwhile. */
     private boolean mirror(Map<String, Stored> wanted, InitNote note) throws IOException {
-        List<Stored> there = target.list("shard-");
+        List<Stored> there = withoutMarks("shard-");
         checkStill(note);
         List<Stored> needless = there.stream()
                 .filter(object -> !wanted.containsKey(object.name()))
@@ -301,7 +303,7 @@ public final class ClusterInit {
     // ---- the end
 
     private void checkCopy(Map<String, Stored> wanted) throws IOException {
-        List<Stored> there = target.list("shard-");
+        List<Stored> there = withoutMarks("shard-");
         if (there.size() != wanted.size() || !missing(wanted, there).isEmpty()) {
             throw new IOException("tier.url doesn't list exactly what was copied there");
         }
@@ -322,6 +324,23 @@ public final class ClusterInit {
                     return shard;
                 },
                 shard -> {});
+    }
+
+    /** Keeps out the nodes that can't read what was copied. The mark of the whole tier proves those of the shards. */
+    private void markFormat() throws IOException {
+        int format = FormatMark.of(source);
+        if (format > FormatMark.of(target)) {
+            for (int shard = 0; shard < options.shards(); shard++) {
+                FormatMark.write(target, folder(shard), format, file());
+            }
+            FormatMark.write(target, format, file());
+        }
+    }
+
+    private List<Stored> withoutMarks(String prefix) throws IOException {
+        return target.list(prefix).stream()
+                .filter(object -> !FormatMark.isMark(object.name()))
+                .toList();
     }
 
     /** Refuses to go on if a node or another run has begun. */

@@ -22,8 +22,10 @@ public final class Chunk {
     private final Columns columns;
     private final int count;
     private final int slabLength;
+    private final List<byte[]> blocks;
 
-    Chunk(Columns columns, int count, int slabLength) {
+    Chunk(Columns columns, int count, int slabLength, List<byte[]> blocks) {
+        this.blocks = blocks;
         this.columns = columns;
         this.count = count;
         this.slabLength = slabLength;
@@ -45,7 +47,20 @@ public final class Chunk {
 
     /** Bytes on the heap: the slab and the columns as allocated, used or not. */
     public long heapBytes() {
-        return columns.heapBytes();
+        return columns.heapBytes() + bytesOf(blocks);
+    }
+
+    static long bytesOf(List<byte[]> blocks) {
+        long bytes = 0;
+        for (int i = 0; i < blocks.size(); i++) {
+            bytes += blocks.get(i).length;
+        }
+        return bytes;
+    }
+
+    /** The blocks of the live log that begin with an event of this chunk, oldest first. The fold needn't compress their events again. */
+    public List<byte[]> blocks() {
+        return blocks;
     }
 
     /** The slab itself, not a copy; callers must only read it. */

@@ -7,6 +7,8 @@ import dev.tidemark.event.EventJson;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,7 @@ public final class ChunkBuilder {
     private Columns columns;
     private int count;
     private int slabLength;
+    private List<byte[]> blocks = List.of();
 
     /** A builder that takes next to no memory until the first event comes. */
     public ChunkBuilder(Generation generation, int stripe) {
@@ -69,7 +72,14 @@ public final class ChunkBuilder {
 
     /** Bytes on the heap, unused room included. */
     public long heapBytes() {
-        return columns.heapBytes();
+        return columns.heapBytes() + Chunk.bytesOf(blocks);
+    }
+
+    /** Keeps a block that begins with the last event; see {@link Chunk#blocks}. */
+    public void keep(byte[] block) {
+        List<byte[]> more = new ArrayList<>(blocks);
+        more.add(block);
+        blocks = List.copyOf(more);
     }
 
     public int payloadBytes() {
@@ -280,14 +290,14 @@ public final class ChunkBuilder {
 
     /** The events so far. Later additions don't change this chunk. */
     public Chunk view() {
-        return new Chunk(columns, count, slabLength);
+        return new Chunk(columns, count, slabLength, blocks);
     }
 
     /** Finishes the chunk. Arrays are cut to size unless that would save little. Don't use the builder afterwards. */
     public Chunk seal() {
         boolean fits = isNearly(count, columns.ms.length) && isNearly(slabLength, columns.slab.length);
         Columns cut = fits ? columns : new Columns(columns, count, slabLength, slabLength, columns.optional);
-        return new Chunk(cut, count, slabLength);
+        return new Chunk(cut, count, slabLength, blocks);
     }
 
     private static boolean isNearly(int used, int room) {

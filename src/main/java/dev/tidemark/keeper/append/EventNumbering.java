@@ -19,6 +19,8 @@ import dev.tidemark.keeper.stripe.StripeKeeper;
 import dev.tidemark.keeper.stripe.StripeMemory;
 import dev.tidemark.keeper.stripe.StripeOpening;
 import dev.tidemark.keeper.stripe.VoidedOrdinals;
+import dev.tidemark.livelog.NewEntries;
+import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.stream.StartLoss;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,6 +43,10 @@ public final class EventNumbering {
     public final VoidedOrdinals voided = new VoidedOrdinals();
 
     private long nextOrdinal = 1;
+    /** {@link NewEntries#sharedBefore} for the next append, and the same if all appends in flight fail. */
+    private long shared;
+
+    private long sharedStored;
 
     /** @param memory tells where ids begin, and decides the places of events */
     public EventNumbering(StripeContext context, StripeMemory memory) {
@@ -64,6 +70,8 @@ public final class EventNumbering {
             context.reached(reservation.startMs());
         }
         nextOrdinal = opened.lastOrdinal + 1;
+        shared = opened.shared;
+        sharedStored = shared;
         if (!opened.lost.equals(Position.ZERO)) {
             // The loss takes an ordinal that no event will have.
             context.published.passedOver = nextOrdinal;
@@ -120,6 +128,18 @@ public final class EventNumbering {
         append.minted(numbered);
         reservation.used(mint.last().ms());
         return true;
+    }
+
+    /** Makes the entries of an append that has just got its ids. */
+    public NewEntries entries(PendingAppend append, StripeAppender appender) {
+        append.entries = appender.entries(context.stripe, append.minted, shared);
+        shared = append.entries.sharedAfter();
+        return append.entries;
+    }
+
+    /** Notes that the live log has an append. */
+    public void stored(PendingAppend append) {
+        sharedStored = append.entries.sharedAfter();
     }
 
     /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */
@@ -211,6 +231,7 @@ public final class EventNumbering {
         voided.add(append.ordinals());
         if (noneInFlight) {
             nextOrdinal = voided.takeBack(nextOrdinal);
+            shared = sharedStored;
         }
         publishVoided();
     }
@@ -223,6 +244,7 @@ public final class EventNumbering {
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());
         nextOrdinal = Math.max(lastOrdinal, context.published.passedOver) + 1;
+        shared = sharedStored;
         for (PendingAppend append : notStored) {
             voided.giveBack(append.minted.get(0).voided());
             if (append.ordinals().last() < nextOrdinal) {

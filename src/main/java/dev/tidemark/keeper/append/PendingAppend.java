@@ -10,6 +10,7 @@ import dev.tidemark.event.RequestMark;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.stream.Appends;
 import io.vertx.core.Promise;
 import java.util.List;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class PendingAppend {
     private static final long HEAP_BYTES_AN_EVENT = 200;
     private static final long LIVE_LOG_BYTES_AN_EVENT = 100;
+
+    private static final NewEntries UNSENT = NewEntries.plain(List.of());
 
     final List<NewEvent> events;
     /** Identifies the request, for exactly-once; null if the client didn't ask for that. */
@@ -37,6 +40,9 @@ public final class PendingAppend {
 
     /** The events with the ids of the present try; empty before they are minted. */
     public List<Event> minted = List.of();
+
+    /** These events as the live log gets them; without events before they are sent. */
+    public NewEntries entries = UNSENT;
 
     private Position lowestId = Position.MAX;
     /** True if no answer decides any more: only what Redis holds after the next fence tells whether the append is stored. */
@@ -156,6 +162,7 @@ public final class PendingAppend {
             mark(now, request);
         }
         minted = now;
+        entries = UNSENT;
         lowestId = Position.MAX;
         for (Event event : now) {
             lowestId = Position.min(lowestId, event.id());

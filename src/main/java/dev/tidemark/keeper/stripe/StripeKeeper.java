@@ -129,7 +129,7 @@ public final class StripeKeeper extends StripeOwner {
             part();
             enqueue(append);
         } else if (queue.prepare(append, numbering)) {
-            appender.append(context.stripe, append.minted)
+            appender.append(context.stripe, numbering.entries(append, appender))
                     .onComplete(answer -> guard(List.of(append), () -> {
                         if (answer.succeeded()) {
                             acknowledged(append);
@@ -187,7 +187,8 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     private void store(PendingAppend append) {
-        memory.store(append.minted);
+        memory.store(append.entries);
+        numbering.stored(append);
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
         context.acknowledged.acknowledged(last.entry(), last.ordinal());

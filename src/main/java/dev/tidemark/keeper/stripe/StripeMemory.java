@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.stripe;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.block.Block;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
@@ -12,6 +13,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.SealedChunks;
 import dev.tidemark.keeper.Siblings;
 import dev.tidemark.keeper.append.AppendQueue;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.ChunkLog;
 import dev.tidemark.stream.SliceMerge;
@@ -30,6 +32,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
+
+    /** Size from which a pack compresses well enough for the archive. The fold joins smaller ones. */
+    private static final int KEPT_BYTES_MIN = 16 << 10;
 
     private final StripeContext context;
     private final KeeperStream stream;
@@ -203,6 +208,21 @@ public final class StripeMemory {
         acknowledged.forEach(this::store);
         releaseFolded(stream.settings().tailCapacity());
         usedNs = context.clock.monotonicNs();
+    }
+
+    /** Takes the events of an append. Large packs stay with them if the fold can write these as they are. */
+    void store(NewEntries acknowledged) {
+        List<Event> events = acknowledged.events();
+        int at = 0;
+        for (Block pack : acknowledged.packs()) {
+            if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= KEPT_BYTES_MIN) {
+                int second = (int) (pack.firstOrdinal() - events.get(0).ordinal()) + 1;
+                events.subList(at, second).forEach(this::store);
+                at = second;
+                timeline().keep(pack.bytes());
+            }
+        }
+        store(at == 0 ? events : events.subList(at, events.size()));
     }
 
     /** Takes a loss of an adopted stream. Readers pass its end also if no event follows. */

@@ -62,6 +62,8 @@ public final class StripeOpening {
     public long lastOrdinal;
     /** Position above which new ids begin. */
     public Position lastPossible = Position.ZERO;
+    /** See {@link dev.tidemark.livelog.NewEntries#sharedBefore}. */
+    public long shared;
     /** Position of the key before the opening. */
     Position keyPosition = Position.ZERO;
     /** Last position of events that may be lost after all others; {@link Position#ZERO} if nothing suggests a loss. */
@@ -125,6 +127,7 @@ public final class StripeOpening {
                 .startAbove()
                 .compose(there -> newestOrdinal(there).compose(newestOrdinal -> {
                     keyPosition = there.lastGenerated();
+                    shared = there.shared();
                     lost = context.stream.createdHere() ? Position.ZERO : lostAtEnd(there, newestOrdinal);
                     if (!lost.equals(Position.ZERO)) {
                         LOG.warn(

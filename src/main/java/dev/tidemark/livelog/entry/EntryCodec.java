@@ -34,6 +34,17 @@ import org.jspecify.annotations.Nullable;
  *   body       hash of the request's body, 32 hex digits                            first event of a request with pid or key
  *   ids        ids of the request's events ({@link RequestIds})                     with body, unless it is just this event's id
  *   void       ordinals that refused appends used up before it: 5-8,11-11           if there are any
+ *   p          {@link NewEntries#sharedBefore}, decimal                             unless 0
+ * </pre>
+ *
+ * A pack is one entry with several events:
+ *
+ * <pre>
+ *   entry id   that of its last event
+ *   block      the events, as a {@link Block}
+ *   n          ordinal of the last event
+ *   c          number of events
+ *   p          as above, also if it is 0
  * </pre>
  *
  * Fields stand in this order. Numbers have no sign but minus, and no leading zeros. A reader passes over fields that it doesn't know. A
@@ -53,10 +64,14 @@ public final class EntryCodec {
     static final int BODY = 10;
     static final int IDS = 11;
     static final int VOID = 12;
+    static final int SHARED = 13;
+    static final int BLOCK = 14;
+    static final int COUNT = 15;
 
     /** Names of the fields, by the numbers above. */
     static final List<byte[]> NAMES = Stream.of(
-                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void")
+                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void", "p",
+                    "block", "c")
             .map(EntryCodec::ascii)
             .toList();
 
@@ -98,6 +113,11 @@ public final class EntryCodec {
     /** The ids of a request with one event; null if no event id fits. */
     static @Nullable RequestIds idsOf(Position id) {
         return EventId.fits(id) ? RequestIds.of(List.of(id)) : null;
+    }
+
+    /** The name of the field that counts the events without an entry of their own. It stands behind those of a shape. */
+    public static byte[] sharedName() {
+        return NAMES.get(SHARED);
     }
 
     /** Adds the names of a shape's fields. */

@@ -1,5 +1,7 @@
 package dev.tidemark.livelog.entry;
 
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
@@ -12,14 +14,19 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.livelog.EntryEnd;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.PageWalk;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
 import java.nio.charset.StandardCharsets;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,17 +41,107 @@ public final class EntryDecoder {
     /** Values of the present entry by field; null for a field that the entry doesn't have. */
     private final @Nullable Buffer[] values = new @Nullable Buffer[EntryCodec.NAMES.size()];
 
-    /** The event of an entry, or null if the entry is foreign. */
-    @Nullable
-    public Event decode(@Nullable Response entry) {
+    /** The event of an entry that is no pack; null for any other answer. */
+    public @Nullable Event decode(@Nullable Response entry) {
         try {
-            Response parts = list(entry);
-            check(parts.size() == 2);
-            Position id = exactPosition(bytes(parts.get(0)));
-            readFields(list(parts.get(1)));
-            return event(id);
+            Position id = read(entry);
+            return has(EntryCodec.DATA) ? event(id) : null;
         } catch (LiveLogException foreign) {
             return null;
+        }
+    }
+
+    /** An entry with its events: one, those of a pack, or none if the entry is foreign. */
+    public PageWalk.Entry entry(@Nullable Response entry) {
+        Position id = entryId(entry);
+        Event event = decode(entry);
+        if (event != null) {
+            return new PageWalk.Entry(id, List.of(event), "", event.payload().length);
+        }
+        try {
+            Position exact = read(entry);
+            Block block = block();
+            return new PageWalk.Entry(id, new PackedEvents(rows(block, exact)), "", block.inflatedBytes());
+        } catch (LiveLogException foreign) {
+            return new PageWalk.Entry(
+                    id,
+                    List.of(),
+                    known(entry).get(0).toString(),
+                    String.valueOf(entry).length());
+        }
+    }
+
+    /** The counts that an entry carries. */
+    public EntryEnd end(@Nullable Response entry) {
+        try {
+            var unused = read(entry);
+            boolean packed = !has(EntryCodec.DATA);
+            return new EntryEnd(
+                    number(EntryCodec.ORDINAL),
+                    packed ? block().count() : 1,
+                    has(EntryCodec.SHARED) ? Math.max(0, number(EntryCodec.SHARED)) : 0);
+        } catch (LiveLogException foreign) {
+            return EntryEnd.NONE;
+        }
+    }
+
+    /** The entry id of an entry's first event; that of the entry itself if it is foreign. */
+    public Position firstEntryId(@Nullable Response entry) {
+        try {
+            Position id = read(entry);
+            return has(EntryCodec.DATA) ? entryId(entry) : Position.min(id, block().firstEntry());
+        } catch (LiveLogException foreign) {
+            return entryId(entry);
+        }
+    }
+
+    /** Takes the fields of an entry; returns its id. */
+    private Position read(@Nullable Response entry) {
+        Response parts = list(entry);
+        check(parts.size() == 2);
+        Position id = exactPosition(bytes(parts.get(0)));
+        readFields(list(parts.get(1)));
+        return id;
+    }
+
+    private Block block() {
+        Block block = known(Block.of(value(EntryCodec.BLOCK).getBytes()));
+        check(block.isOneRun()
+                && number(EntryCodec.COUNT) == block.count()
+                && number(EntryCodec.ORDINAL) == block.firstOrdinal() + block.count() - 1);
+        return block;
+    }
+
+    private static BlockRows rows(Block block, Position id) {
+        BlockRows rows = known(block.rows());
+        Position before = Position.ZERO;
+        Set<String> types = new HashSet<>();
+        for (int i = 0; i < rows.count(); i++) {
+            Position entry = rows.entry(i);
+            check(entry.isAfter(before) && !rows.id(i).isAfter(entry));
+            check(!types.add(rows.type(i)) || isNormalized(rows.type(i)));
+            before = entry;
+        }
+        check(before.equals(id));
+        return rows;
+    }
+
+    /** The events of a pack. Each is made when it is taken. */
+    private static final class PackedEvents extends AbstractList<Event> {
+        private final BlockRows rows;
+
+        PackedEvents(BlockRows rows) {
+            this.rows = rows;
+        }
+
+        @Override
+        public Event get(int index) {
+            return rows.event(index);
+        }
+
+        @Override
+        public int size() {
+            return rows.count();
         }
     }
 

@@ -3,10 +3,13 @@ package dev.tidemark.livelog.redis;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.EntryEnd;
 import dev.tidemark.livelog.LiveLogCensus;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
+import dev.tidemark.livelog.NewEntries;
+import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
@@ -15,6 +18,7 @@ import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,25 +40,48 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     private final LiveLogKeys names;
     private final byte[] appendSha1;
 
-    /** @param appendSha1 name of the loaded script {@link Scripts#APPEND} */
-    RedisAppender(RedisLink link, byte[] appendSha1) {
+    private final BooleanSupplier mayPack;
+    private final PackQueue packs;
+
+    /**
+     * @param appendSha1 name of the loaded script {@link Scripts#APPEND}
+     * @param mayPack asked for each batch that is large enough
+     */
+    RedisAppender(RedisLink link, byte[] appendSha1, BooleanSupplier mayPack) {
         super(link);
         this.appendSha1 = appendSha1;
+        this.mayPack = mayPack;
         this.names = link.keys();
+        packs = new PackQueue(link);
     }
 
     @Override
-    public Future<Void> append(StripeId stripe, List<Event> events) {
+    public NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
+        return events.size() >= NewEntries.PACKED_MIN && mayPack.getAsBoolean()
+                ? NewEntries.packed(stripe.index(), events, sharedBefore, NewEntries.PACK_BYTES)
+                : new NewEntries(events, List.of(), sharedBefore);
+    }
+
+    @Override
+    public Future<Void> append(StripeId stripe, NewEntries entries) {
+        if (!entries.packs().isEmpty()) {
+            return packs.append(key(stripe), entries);
+        }
+        List<Event> events = entries.events();
+        long shared = entries.sharedBefore();
         Request request;
         if (events.size() == 1) {
             request = Request.cmd(Command.XADD).arg(key(stripe)).arg(NOMKSTREAM);
             EntryCodec.addEntry(events.get(0), request);
-        } else if (Scripts.argumentCount(events) > Scripts.ARGUMENTS_MAX) {
+            if (shared > 0) {
+                request.arg(EntryCodec.sharedName()).arg(Digits.of(shared));
+            }
+        } else if (Scripts.argumentCount(events, shared) > Scripts.ARGUMENTS_MAX) {
             return link.context()
                     .failedFuture(new LiveLogException(
                             Kind.REFUSED, "Redis takes no batch of " + events.size() + " events with so many fields"));
         } else {
-            request = Scripts.append(appendSha1, key(stripe), events);
+            request = Scripts.append(appendSha1, key(stripe), events, shared);
         }
         return link.write(request, wireBytes(events)).map(added -> {
             if (added == null) {
@@ -114,28 +141,35 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
         return link.send(request)
                 .map(answer -> answer == null
                         ? new LiveLogCensus(false, 0, 0, 0)
-                        : new LiveLogCensus(
-                                true, answer.get(0).toLong(), ordinal(answer.get(1)), ordinal(answer.get(2))));
+                        : end(answer.get(1)).census(answer.get(0).toLong(), end(answer.get(2))));
     }
 
-    private static long ordinal(Response text) {
+    private static EntryEnd end(Response fields) {
+        return new EntryEnd(number(fields.get(0)), Math.max(1, number(fields.get(1))), number(fields.get(2)));
+    }
+
+    private static long number(Response text) {
         return Math.max(0, Digits.parse(text.toBuffer()));
     }
 
     @Override
     public Future<Quarantined> quarantine(StripeId stripe, Position after, boolean everything, int count) {
-        Page page = new Page(stripe, after, Position.MAX, count, false);
-        page.everything = everything;
-        return page.fetch().compose(seen -> {
-            List<String> ids = page.foreign;
+        PageWalk page = walk(stripe, after, Position.MAX, count, false);
+        if (everything) {
+            page.takeAllAsForeign();
+        }
+        return run(page).compose(seen -> {
+            List<String> ids =
+                    page.foreign().stream().map(PageWalk.Entry::idText).toList();
+            Position highest = page.foreign().stream().map(PageWalk.Entry::id).reduce(Position.ZERO, Position::max);
             Request move = Scripts.eval(Scripts.QUARANTINE, names.live(stripe), names.quarantine(stripe))
                     .arg(KEPT_MAX)
                     .arg(KEPT_BYTES);
             ids.forEach(move::arg);
             Future<@Nullable Response> moved =
                     ids.isEmpty() ? link.context().succeededFuture() : link.send(move, (long) ID_BYTES * ids.size());
-            return moved.map(number -> new Quarantined(
-                    number == null ? 0 : number.toLong(), page.highestForeign, seen.last(), seen.full()));
+            return moved.map(
+                    number -> new Quarantined(number == null ? 0 : number.toLong(), highest, seen.last(), seen.full()));
         });
     }
 
@@ -167,12 +201,12 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
 
     @Override
     public int inFlight() {
-        return link.inFlight();
+        return link.inFlight() + packs.waiting();
     }
 
     @Override
     public long bytesInFlight() {
-        return link.bytesInFlight();
+        return link.bytesInFlight() + packs.waitingBytes();
     }
 
     @Override

@@ -66,6 +66,7 @@ public final class RedisLink {
     private @Nullable Replicas replicas;
 
     private boolean asksReplicas;
+    private Runnable beforeEach = () -> {};
     /** Takes the time of each command. */
     private DurationHistogram times = new DurationHistogram();
 
@@ -205,6 +206,11 @@ public final class RedisLink {
         times = commandTimes;
     }
 
+    /** Lets somebody who holds commands back send these before any other. */
+    void beforeEachCommand(Runnable send) {
+        beforeEach = send;
+    }
+
     /** Makes {@link #write} wait for replicas. */
     void replicate(Replicas wanted) {
         replicas = wanted.areWanted() ? wanted : null;
@@ -267,6 +273,7 @@ public final class RedisLink {
     }
 
     private Future<@Nullable Response> send(Request request, long bytes, boolean replicated) {
+        beforeEach.run();
         if (!isOpen()) {
             return notSent("the connection to Redis is closed");
         }
@@ -368,11 +375,13 @@ public final class RedisLink {
     /** Sends script and command again. Later commands may be executed before this one, but are answered after it. */
     private void resend(SentCommand sent) {
         sent.resent = true;
-        connection.send(Scripts.loadAppend()).onComplete(done -> {
-            if (done.failed() && !RedisErrors.isAnswer(done.cause())) {
-                lost(String.valueOf(done.cause().getMessage()));
-            }
-        });
+        for (Request load : List.of(Scripts.load(Scripts.APPEND), Scripts.load(PackQueue.SCRIPT))) {
+            connection.send(load).onComplete(done -> {
+                if (done.failed() && !RedisErrors.isAnswer(done.cause())) {
+                    lost(String.valueOf(done.cause().getMessage()));
+                }
+            });
+        }
         transmit(sent);
     }
 

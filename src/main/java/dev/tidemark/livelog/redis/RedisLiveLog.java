@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,8 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** The connection of {@link #connectAhead}, until it is used or closed. */
     private final AtomicReference<@Nullable RedisLink> ahead = new AtomicReference<>();
+
+    private volatile BooleanSupplier mayPack = () -> false;
 
     private record Primary(RedisSettings settings, long seenNs) {}
 
@@ -142,6 +145,11 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                         return NeededCommands.warn(facts, link, replicas.areWanted());
                     });
         });
+    }
+
+    /** Lets the connections that are made from now on pack batches, whenever {@code allowed} says so. */
+    public void packWhen(BooleanSupplier allowed) {
+        mayPack = allowed;
     }
 
     /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */
@@ -210,8 +218,10 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     @Override
     public Future<StripeAppender> connect(Runnable onClosed) {
         return connect(settings.commandMs(), onClosed, link -> {
-            return link.send(Scripts.loadAppend())
-                    .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1))));
+            Future<@Nullable Response> ofPacks = link.send(Scripts.load(PackQueue.SCRIPT));
+            return link.send(Scripts.load(Scripts.APPEND))
+                    .compose(sha1 -> ofPacks.map(loaded -> sha1))
+                    .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack));
         });
     }
 

@@ -1,41 +1,36 @@
 package dev.tidemark.livelog.redis;
 
-import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.EntryEnd;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.livelog.entry.EntryDecoder;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.AbstractList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads ranges and the state of stripes over one link. Redis bounds an answer only by a count, so a page is fetched in parts: first a few
- * entries, then as many as the largest one so far lets fit. A page that is large enough ends early, and says so. After each part, the key
- * is asked whose live log it is, so that entries of another stripe are never given.
+ * Reads ranges and the state of stripes over one link. After each part of a page ({@link PageWalk}), the key is asked whose live log it is,
+ * so that entries of another stripe are never given.
  */
 class RedisRanges implements LiveLogReader {
-    static final int COUNT_MAX = 1_000;
-    /** Bytes of payloads after which a page ends. */
-    static final int PAGE_BYTES = 8 << 20;
-
-    private static final int FIRST_COUNT = 8;
-    private static final int GROWTH = 8;
     private static final byte[] COUNT = EntryCodec.ascii("COUNT");
 
     private static final int KEYS_KEPT = 1_024;
@@ -49,6 +44,9 @@ class RedisRanges implements LiveLogReader {
         }
     };
 
+    /** True once an entry was a pack. Then one entry may fill a page. */
+    private boolean sawPacks;
+
     RedisRanges(RedisLink link) {
         this.link = link;
     }
@@ -60,106 +58,77 @@ class RedisRanges implements LiveLogReader {
 
     @Override
     public Future<LiveLogPage> range(StripeId stripe, Position after, Position through, int count) {
-        return new Page(stripe, after, through, count, false).fetch();
+        return run(walk(stripe, after, through, count, false));
     }
 
     @Override
     public Future<LiveLogPage> rangeReverse(StripeId stripe, Position before, Position from, int count) {
-        return new Page(stripe, before, from, count, true).fetch();
+        return run(walk(stripe, before, from, count, true));
     }
 
-    /** One page that is being fetched. */
-    final class Page {
-        private final StripeId stripe;
-        private final byte[] key;
-        private final Position bound;
-        private final int count;
-        private final boolean reverse;
-        private final EntryDecoder decoder = new EntryDecoder();
-        private final List<Event> events = new ArrayList<>();
-        private Position last;
-        private int seen;
-        private long bytes;
-        private int largest = 1;
-        private int asked = FIRST_COUNT / GROWTH;
-        /** Ids of the foreign entries, as Redis writes them: they may be above what a position holds. */
-        final List<String> foreign = new ArrayList<>();
+    final PageWalk walk(StripeId stripe, Position start, Position bound, int count, boolean reverse) {
+        PageWalk.Entries entries = (from, to, asked, down) -> fetch(stripe, from, to, asked, down);
+        return new PageWalk(entries, start, bound, count, reverse, sawPacks ? 1 : PageWalk.GROWTH);
+    }
 
-        Position highestForeign = Position.ZERO;
-        /** True if all entries count as foreign. */
-        boolean everything;
+    /** Runs a walk; the page comes on the link's event loop. */
+    final Future<LiveLogPage> run(PageWalk walk) {
+        Promise<LiveLogPage> page = link.context().promise();
+        walk.run().onComplete(page);
+        return page.future();
+    }
 
-        Page(StripeId stripe, Position start, Position bound, int count, boolean reverse) {
-            if (count < 1 || count > COUNT_MAX) {
-                throw new IllegalArgumentException("count is " + count + "; allowed is 1 to " + COUNT_MAX);
+    private Future<List<PageWalk.Entry>> fetch(
+            StripeId stripe, Position start, Position end, int count, boolean reverse) {
+        byte[] key = key(stripe);
+        Request request = Request.cmd(reverse ? Command.XREVRANGE : Command.XRANGE)
+                .arg(key)
+                .arg(Digits.ofEntryId(start))
+                .arg(reverse ? Digits.ofEntryId(end) : through(end))
+                .arg(COUNT)
+                .arg(Digits.of(count));
+        Future<@Nullable Response> entries = link.send(request).recover(error -> named(error, key));
+        Future<@Nullable Response> groups =
+                link.send(Request.cmd(Command.XINFO).arg("GROUPS").arg(key));
+        return entries.compose(found -> found == null || found.size() == 0
+                ? Future.succeededFuture(decoded(found))
+                : groups.map(marks -> {
+                    if (!hasMark(stripe, marks)) {
+                        throw wrong(key);
+                    }
+                    return decoded(found);
+                }));
+    }
+
+    private static boolean hasMark(StripeId stripe, @Nullable Response groups) {
+        String mark = LiveLogKeys.mark(stripe);
+        for (int i = 0; groups != null && i < groups.size(); i++) {
+            if (mark.equals(String.valueOf(groups.get(i).get("name")))) {
+                return true;
             }
-            this.stripe = stripe;
-            this.key = key(stripe);
-            this.last = start;
-            this.bound = bound;
-            this.count = count;
-            this.reverse = reverse;
         }
+        return false;
+    }
 
-        Future<LiveLogPage> fetch() {
-            if (reverse ? !last.isAfter(bound) : !last.isBefore(bound)) {
-                return link.context().succeededFuture(page(false));
-            }
-            int fitting = (int) Math.min(COUNT_MAX, Math.max(1, (PAGE_BYTES - bytes) / largest));
-            asked = Math.min(Math.min(count - seen, asked * GROWTH), fitting);
-            Request request = Request.cmd(reverse ? Command.XREVRANGE : Command.XRANGE)
-                    .arg(key)
-                    .arg(reverse ? Digits.ofEntryId(last.previous()) : Digits.ofEntryId(last.next()))
-                    .arg(reverse ? Digits.ofEntryId(bound) : through(bound))
-                    .arg(COUNT)
-                    .arg(Digits.of(asked));
-            Future<@Nullable Response> entries = link.send(request).recover(error -> named(error, key));
-            Future<@Nullable Response> groups =
-                    link.send(Request.cmd(Command.XINFO).arg("GROUPS").arg(key));
-            return entries.compose(found ->
-                    found == null || found.size() == 0 ? take(found) : groups.compose(marks -> take(found, marks)));
+    private List<PageWalk.Entry> decoded(@Nullable Response entries) {
+        if (entries == null || entries.type() != ResponseType.MULTI || !entries.isArray()) {
+            throw new LiveLogException(LiveLogException.Kind.REFUSED, "Redis answered a range with " + entries);
         }
+        Response found = entries;
+        EntryDecoder decoder = new EntryDecoder();
+        return new AbstractList<>() {
+            @Override
+            public PageWalk.Entry get(int index) {
+                PageWalk.Entry entry = decoder.entry(found.get(index));
+                sawPacks |= entry.events().size() > 1;
+                return entry;
+            }
 
-        private Future<LiveLogPage> take(Response entries, @Nullable Response groups) {
-            String mark = LiveLogKeys.mark(stripe);
-            for (int i = 0; groups != null && i < groups.size(); i++) {
-                if (mark.equals(String.valueOf(groups.get(i).get("name")))) {
-                    return take(entries);
-                }
+            @Override
+            public int size() {
+                return found.size();
             }
-            return link.context().failedFuture(wrong(key));
-        }
-
-        private Future<LiveLogPage> take(@Nullable Response entries) {
-            if (entries == null || entries.type() != ResponseType.MULTI || !entries.isArray()) {
-                return link.context()
-                        .failedFuture(new LiveLogException(
-                                LiveLogException.Kind.REFUSED, "Redis answered a range with " + entries));
-            }
-            for (int i = 0; i < entries.size(); i++) {
-                Response entry = entries.get(i);
-                last = EntryDecoder.entryId(entry);
-                Event event = decoder.decode(entry);
-                seen++;
-                int size = event == null ? entry.toString().length() : event.payload().length;
-                bytes += size;
-                largest = Math.max(largest, size);
-                if (event != null && !everything) {
-                    events.add(event);
-                } else {
-                    foreign.add(entry.get(0).toString());
-                    highestForeign = last;
-                }
-            }
-            if (entries.size() < asked) {
-                return link.context().succeededFuture(page(false));
-            }
-            return seen >= count || bytes >= PAGE_BYTES ? link.context().succeededFuture(page(true)) : fetch();
-        }
-
-        private LiveLogPage page(boolean full) {
-            return new LiveLogPage(List.copyOf(events), foreign.size(), last, full);
-        }
+        };
     }
 
     /** The upper bound of a range. If {@code position} stands for all of its millisecond, sequences above 2^63 - 1 are in the range too. */
@@ -203,17 +172,18 @@ class RedisRanges implements LiveLogReader {
         if (stream == null || !stream.containsKey("length") || !stream.containsKey("last-generated-id")) {
             throw new LiveLogException(LiveLogException.Kind.REFUSED, "Redis doesn't say what the stream holds");
         }
+        EntryDecoder decoder = new EntryDecoder();
+        Response first = stream.get("first-entry");
+        Response last = stream.get("last-entry");
+        EntryEnd end = decoder.end(last);
         return new LiveLogState(
                 true,
-                stream.get("length").toLong(),
-                entryIdOrZero(stream.get("first-entry")),
-                entryIdOrZero(stream.get("last-entry")),
+                decoder.end(first).events(stream.get("length").toLong(), end),
+                first == null ? Position.ZERO : decoder.firstEntryId(first),
+                last == null ? Position.ZERO : EntryDecoder.entryId(last),
                 position(stream.get("last-generated-id").toBuffer()),
-                bytes);
-    }
-
-    private static Position entryIdOrZero(@Nullable Response entry) {
-        return entry == null ? Position.ZERO : EntryDecoder.entryId(entry);
+                bytes,
+                end.sharedAfter());
     }
 
     /** Reads an entry id in an answer of Redis. */

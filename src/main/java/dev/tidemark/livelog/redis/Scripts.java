@@ -6,6 +6,9 @@ import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.List;
 
 /** The Lua scripts of the live log, and the layout of their arguments. */
@@ -134,32 +137,41 @@ public final class Scripts {
             return {aside, whose, length}
             """;
 
-    /** Trims a stream below ARGV[2] if it has the mark ARGV[1]. */
-    static final String TRIM = OWNER + """
+    /** Function {@code counts(command, from, to)}: the fields n, c and p of the first entry in a range; empty for those that it lacks. */
+    private static final String COUNTS = """
+            local function counts(command, from, to)
+              local entry, found = redis.call(command, KEYS[1], from, to, 'COUNT', 1)[1], {}
+              for f = 1, entry and #entry[2] or 0, 2 do
+                found[entry[2][f]] = found[entry[2][f]] or entry[2][f + 1]
+              end
+              return {found.n or '', found.block and found.c or '', found.p or ''}
+            end
+            """;
+
+    /** Trims a stream below ARGV[2] if it has the mark ARGV[1]. Answers the number of removed events. */
+    static final String TRIM = OWNER + COUNTS + """
             if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
             if owner(KEYS[1], ARGV[1]) ~= ARGV[1] then
               return redis.error_reply('WRONGKEY ' .. KEYS[1] .. ' is not the live log of its stream')
             end
-            return redis.call('XTRIM', KEYS[1], 'MINID', '=', ARGV[2])
+            local shared = 0
+            if ARGV[2] ~= '0-0' then
+              local last = counts('XREVRANGE', '(' .. ARGV[2], '-')
+              if tonumber(last[3]) then
+                local first = counts('XRANGE', '-', '+')
+                shared = tonumber(last[3]) + (tonumber(last[2]) or 1) - 1 - (tonumber(first[3]) or 0)
+              end
+            end
+            return redis.call('XTRIM', KEYS[1], 'MINID', '=', ARGV[2]) + math.max(0, shared)
             """;
 
     /**
-     * Length of a stream, and the ordinals of its first and last entry (empty if they have none); nil if there is no stream with the mark
-     * ARGV[1]. Payloads stay in Redis.
+     * Length of a stream, and the counts of its first and last entry; nil if there is no stream with the mark ARGV[1]. Payloads stay in
+     * Redis.
      */
-    static final String CENSUS = OWNER + """
+    static final String CENSUS = OWNER + COUNTS + """
             if redis.call('TYPE', KEYS[1]).ok ~= 'stream' or owner(KEYS[1], ARGV[1]) ~= ARGV[1] then return false end
-            local function ordinal(entries)
-              if not entries[1] then return '' end
-              local fields = entries[1][2]
-              for f = 1, #fields, 2 do
-                if fields[f] == 'n' then return fields[f + 1] end
-              end
-              return ''
-            end
-            return {redis.call('XLEN', KEYS[1]),
-              ordinal(redis.call('XRANGE', KEYS[1], '-', '+', 'COUNT', 1)),
-              ordinal(redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', 1))}
+            return {redis.call('XLEN', KEYS[1]), counts('XRANGE', '-', '+'), counts('XREVRANGE', '+', '-')}
             """;
 
     /**
@@ -289,9 +301,19 @@ public final class Scripts {
 
     private Scripts() {}
 
-    /** {@code SCRIPT LOAD} of {@link #APPEND}, the only script that is called by its SHA-1. Redis answers with that. */
-    static Request loadAppend() {
-        return Request.cmd(Command.SCRIPT).arg("LOAD").arg(APPEND);
+    /** {@code SCRIPT LOAD} of a script that is called by its SHA-1, as those of appends are. Redis answers with that. */
+    static Request load(String script) {
+        return Request.cmd(Command.SCRIPT).arg("LOAD").arg(script);
+    }
+
+    /** The name by which Redis knows a loaded script. */
+    static byte[] nameOf(String script) {
+        try {
+            byte[] sha1 = MessageDigest.getInstance("SHA-1").digest(EntryCodec.ascii(script));
+            return EntryCodec.ascii(HexFormat.of().formatHex(sha1));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-1", e);
+        }
     }
 
     /** {@code EVAL} with some keys. */
@@ -304,20 +326,24 @@ public final class Scripts {
     }
 
     /** Number of arguments that {@link #append} needs for these events. */
-    public static long argumentCount(List<Event> events) {
+    public static long argumentCount(List<Event> events, long shared) {
         long count = 3;
         int last = 0;
         for (Event event : events) {
             int shape = EntryCodec.shape(event);
-            int width = Integer.bitCount(shape);
+            int width = Integer.bitCount(shape) + Long.signum(shared);
             count += 1 + width + (shape == last ? 0 : 2 + width);
             last = shape;
         }
         return count;
     }
 
-    /** {@code EVALSHA} of {@link #APPEND}. */
-    public static Request append(byte[] sha1, byte[] key, List<Event> events) {
+    /**
+     * {@code EVALSHA} of {@link #APPEND}.
+     *
+     * @param shared see {@link dev.tidemark.livelog.NewEntries#sharedBefore}
+     */
+    public static Request append(byte[] sha1, byte[] key, List<Event> events, long shared) {
         Request request = Request.cmd(Command.EVALSHA).arg(sha1).arg(ONE).arg(key);
         int from = 0;
         while (from < events.size()) {
@@ -326,10 +352,16 @@ public final class Scripts {
             while (to < events.size() && EntryCodec.shape(events.get(to)) == shape) {
                 to++;
             }
-            request.arg(Digits.of(to - from)).arg(Digits.of(Integer.bitCount(shape)));
+            request.arg(Digits.of(to - from)).arg(Digits.of(Integer.bitCount(shape) + Long.signum(shared)));
             EntryCodec.addNames(shape, request);
+            if (shared > 0) {
+                request.arg(EntryCodec.sharedName());
+            }
             for (Event event : events.subList(from, to)) {
                 EntryCodec.addValues(event, shape, request);
+                if (shared > 0) {
+                    request.arg(Digits.of(shared));
+                }
             }
             from = to;
         }

@@ -116,6 +116,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** First part of every key in Redis. Each server needs its own prefix. */
     public static final ConfigurationKey<String> REDIS_PREFIX =
             key("redis.prefix", ValueForm.text("[A-Za-z0-9._-]{1,64}", "1 to 64 of A-Z a-z 0-9 . _ -"), "tidemark");
+    /** {@code on} if a batch is one compressed entry in Redis; {@code auto} means that in our own Redis. */
+    public static final ConfigurationKey<String> REDIS_PACK =
+            key("redis.pack", ValueForm.choice("auto", "on", "off"), "auto");
     /** {@code appendfsync} of the child Redis. Decides which failures an acknowledged event survives. */
     public static final ConfigurationKey<String> REDIS_FSYNC =
             key("redis.fsync", ValueForm.choice("always", "everysec", "no"), "always");
@@ -145,6 +148,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
                     "(source=[a-z0-9_-]+;)?match=[^*,][^,]*",
                     "a rule such as { source: shop, match: \"run:*:events\" }, with something before the first *"),
             "");
+
+    /** True if events are archived in compressed blocks. */
+    public static final ConfigurationKey<Boolean> ARCHIVE_BLOCKS = key("archive.blocks", ValueForm.flag(), "true");
 
     /** Memory that all timelines together may take. */
     public static final ConfigurationKey<Long> MEMORY_MAX = key(

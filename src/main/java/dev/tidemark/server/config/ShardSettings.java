@@ -6,6 +6,7 @@ import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.shard.BlockUse;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.tier.StoreUrl;
@@ -102,6 +103,10 @@ public final class ShardSettings {
                 configuration.limits(),
                 streams,
                 redis,
+                new BlockUse(
+                        get(ConfigurationKey.ARCHIVE_BLOCKS),
+                        get(ConfigurationKey.REDIS_PACK),
+                        redis.address() == null),
                 tier,
                 adoption,
                 keepers,

@@ -55,7 +55,7 @@ class ExcerptCodecTest {
             codec.event(chunk, i);
             assertTrue(codec.length() <= ExcerptCodec.bytesMax(chunk, i));
             assertTrue(take());
-            assertTrue(excerpt.isEvent());
+            assertTrue(excerpt.hasEvents());
             assertEquals(chunk.position(i), excerpt.key());
             assertEquals(ArchivePage.weight(chunk.type(i), chunk.payloadLength(i)), excerpt.weight());
             excerpt.addTo(back);

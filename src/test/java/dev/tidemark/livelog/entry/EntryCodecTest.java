@@ -202,14 +202,14 @@ final class EntryCodecTest {
     @Test
     void runsOfOneShapeShareTheirNames() {
         Event late = event(ID.next(), ID.next(), 5, true, "application/json", null, bytes("2"));
-        Request request = Scripts.append(bytes("sha"), bytes("k"), List.of(json("1"), late, late));
+        Request request = Scripts.append(bytes("sha"), bytes("k"), List.of(json("1"), late, late), 0);
         List<String> parts = ((RequestImpl) request)
                 .getArgs().stream()
                         .map(part -> new String(part, StandardCharsets.UTF_8))
                         .toList();
         assertEquals(List.of("1", "k", "1", "2", "data", "n", "1764440000000-7", "1", "42"), parts.subList(1, 10));
         assertEquals(List.of("2", "4", "data", "n", "time", "late"), parts.subList(10, 16));
-        assertEquals(parts.size(), Scripts.argumentCount(List.of(json("1"), late, late)));
+        assertEquals(parts.size(), Scripts.argumentCount(List.of(json("1"), late, late), 0));
     }
 
     @Test

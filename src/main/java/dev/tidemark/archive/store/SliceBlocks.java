@@ -1,0 +1,152 @@
+package dev.tidemark.archive.store;
+
+import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockWriter;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Cuts the events of a slice into excerpts. A block that the live log had is taken as it is. Other events are compressed here, but for
+ * very large ones, and for one or two that stand alone. One thread.
+ */
+final class SliceBlocks {
+    /** Payload bytes at which a block ends. A larger one compresses little better, and a read must inflate all of it. */
+    private static final int BLOCK_BYTES = 64 << 10;
+
+    private static final int EVENTS_MIN = 3;
+    /** The length and the padding that the queue library adds to an excerpt. */
+    private static final int FRAME_BYTES = 8;
+
+    /**
+     * Some events of the slice.
+     *
+     * @param block has them; null if each is an excerpt of its own
+     */
+    record Piece(List<Slice> events, @Nullable Block block) {
+        /** The greatest number of bytes that the piece takes in a file. */
+        long bytesMax() {
+            if (block != null) {
+                return (long) ExcerptCodec.HEAD_BYTES + block.bytes().length + FRAME_BYTES;
+            }
+            long sum = 0;
+            for (Slice slice : events) {
+                for (int i = slice.from(); i < slice.to(); i++) {
+                    sum += ExcerptCodec.bytesMax(slice.chunk(), i) + FRAME_BYTES;
+                }
+            }
+            return sum;
+        }
+    }
+
+    private final BlockWriter writer;
+    private final List<Piece> pieces = new ArrayList<>();
+    /** The events that are in no piece yet. The writer has the first of them. */
+    private final Deque<Slice> rest;
+
+    private SliceBlocks(List<Slice> slices, BlockWriter writer) {
+        rest = new ArrayDeque<>(slices);
+        this.writer = writer;
+    }
+
+    /** The pieces of slices whose ids rise. */
+    static List<Piece> of(List<Slice> slices) {
+        try (BlockWriter writer = BlockWriter.borrow()) {
+            SliceBlocks cut = new SliceBlocks(slices, writer);
+            cut.all(slices);
+            return cut.pieces;
+        }
+    }
+
+    private void all(List<Slice> slices) {
+        int taken = 0;
+        for (Slice slice : slices) {
+            Map<Integer, Block> kept = kept(slice.chunk());
+            int i = slice.from() + taken;
+            while (i < slice.to()) {
+                Block block = kept.isEmpty() ? null : kept.get(i);
+                if (block != null && follows(block)) {
+                    finish();
+                    pieces.add(new Piece(take(block.count()), block));
+                    i += block.count();
+                } else {
+                    add(slice.chunk(), i++);
+                }
+            }
+            taken = i - slice.to();
+        }
+        finish();
+    }
+
+    /** The blocks that begin in a chunk, by the index of their first event. */
+    private static Map<Integer, Block> kept(Chunk chunk) {
+        Map<Integer, Block> kept = new HashMap<>();
+        for (byte[] bytes : chunk.blocks()) {
+            Block block = Block.of(bytes);
+            if (block != null) {
+                kept.put(chunk.firstAfter(block.first().previous()), block);
+            }
+        }
+        return kept;
+    }
+
+    /** True if the next events are those of a block. Only a stream of one stripe keeps blocks, so their ends tell. */
+    private boolean follows(Block block) {
+        return block.first().equals(idAt(writer.count()))
+                && block.last().equals(idAt(writer.count() + block.count() - 1));
+    }
+
+    /** The id of an event of the rest; null if there aren't so many. */
+    private @Nullable Position idAt(int index) {
+        int left = index;
+        for (Slice slice : rest) {
+            if (left < slice.count()) {
+                return slice.chunk().position(slice.from() + left);
+            }
+            left -= slice.count();
+        }
+        return null;
+    }
+
+    private List<Slice> take(int count) {
+        List<Slice> taken = new ArrayList<>();
+        for (int left = count; left > 0; ) {
+            Slice slice = rest.remove();
+            if (slice.count() > left) {
+                rest.addFirst(new Slice(slice.chunk(), slice.from() + left, slice.to()));
+                slice = new Slice(slice.chunk(), slice.from(), slice.from() + left);
+            }
+            taken.add(slice);
+            left -= slice.count();
+        }
+        return taken;
+    }
+
+    private void add(Chunk chunk, int i) {
+        if (!BlockWriter.takes(chunk.payloadLength(i), chunk.type(i), chunk.extras(i))) {
+            finish();
+            pieces.add(new Piece(take(1), null));
+            return;
+        }
+        writer.add(chunk, i);
+        if (!writer.hasRoom() || (writer.payloadBytes() >= BLOCK_BYTES && writer.count() >= EVENTS_MIN)) {
+            finish();
+        }
+    }
+
+    private void finish() {
+        int count = writer.count();
+        if (count > 0) {
+            pieces.add(new Piece(take(count), count < EVENTS_MIN ? null : writer.finish()));
+            writer.clear();
+        }
+    }
+}

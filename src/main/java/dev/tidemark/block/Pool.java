@@ -1,0 +1,39 @@
+package dev.tidemark.block;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Keeps a few objects with large buffers for their next use. Any thread. */
+final class Pool<T> {
+    private static final int IDLE_MAX = 4;
+
+    private final Deque<T> idle = new ArrayDeque<>();
+    private final Supplier<T> make;
+    private final Consumer<T> drop;
+
+    /** @param drop frees an object for which there is no room */
+    Pool(Supplier<T> make, Consumer<T> drop) {
+        this.make = make;
+        this.drop = drop;
+    }
+
+    T take() {
+        T found;
+        synchronized (idle) {
+            found = idle.pollFirst();
+        }
+        return found == null ? make.get() : found;
+    }
+
+    void giveBack(T used) {
+        synchronized (idle) {
+            if (idle.size() < IDLE_MAX) {
+                idle.addFirst(used);
+                return;
+            }
+        }
+        drop.accept(used);
+    }
+}
