@@ -113,7 +113,7 @@ final class ClusterAppends {
         // Each deployment gets the same number of appends, so that neither is compiled further.
         Throughput.onThreads(List.of(singles, ordinary, spread, forwarded), target -> {
             int perSecond = target.equals(singles) ? MANY_PER_SECOND : FEW_PER_SECOND;
-            CpuUse unused = singleAppends(target, perSecond, WARM_UPS * warmUp);
+            CpuUse unused = singleAppends(target, perSecond, WARM_UPS * warmUp, true);
         });
         for (int perSecond : new int[] {MANY_PER_SECOND, FEW_PER_SECOND}) {
             boolean many = perSecond == MANY_PER_SECOND;
@@ -123,7 +123,7 @@ final class ClusterAppends {
                     InTurns.measure(
                             many ? options.rounds() : fewerRounds,
                             many ? targets : targets.subList(0, 4),
-                            target -> told(target, singleAppends(target, perSecond, seconds))));
+                            target -> told(target, singleAppends(target, perSecond, seconds, false))));
         }
         for (Target target : List.of(singles, spread)) {
             CpuUse unused = batches(target, BATCH_WARM_UPS * warmUp);
@@ -178,7 +178,8 @@ final class ClusterAppends {
 
     // ---- turns
 
-    private static CpuUse singleAppends(Target target, int perSecond, int seconds)
+    /** @param cold true in the warm-up, where six JVMs that compile may answer an append with 503 */
+    private static CpuUse singleAppends(Target target, int perSecond, int seconds, boolean cold)
             throws IOException, InterruptedException {
         List<Destination> lanes = IntStream.range(0, STREAMS * CONNECTIONS)
                 .mapToObj(lane -> target.streams.get(lane % STREAMS))
@@ -187,7 +188,15 @@ final class ClusterAppends {
                 HttpConnections.open(lanes.stream().map(Destination::port).toList())) {
             List<OpenLoop.Sender> senders = new ArrayList<>();
             for (int lane = 0; lane < lanes.size(); lane++) {
-                senders.addAll(connections.part(lane, 1).senders(201, target.appends.get(lane % STREAMS)));
+                Http http = connections.all().get(lane);
+                Ring<byte[]> appends = target.appends.get(lane % STREAMS);
+                senders.add(startNs -> {
+                    Http.Answer answer = http.send(appends.next());
+                    if (answer.status() != 201 && !(cold && answer.status() == 503)) {
+                        throw new IOException(
+                                target.title + ": an append got " + answer.status() + ": " + answer.text());
+                    }
+                });
             }
             CpuUse before = target.deployment.cpuSeconds();
             long events = send(senders, perSecond, seconds);

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
  * @param old the build that Tidemark is measured against in turns, or {@code jar} itself
  * @param data directory in which the systems' directories are made
  * @param jvm arguments for Tidemark's JVM
+ * @param oldJvm arguments for the JVM of the older build
  * @param serverArguments more arguments for Tidemark itself
  * @param build directory in which Kafka's class path and the Durable Streams server lie
  * @param results where the results are written, if all of it was measured or {@code --write} was given
@@ -52,6 +53,7 @@ record CompareOptions(
         Path old,
         Path data,
         List<String> jvm,
+        List<String> oldJvm,
         List<String> serverArguments,
         Path build,
         Path results,
@@ -82,6 +84,7 @@ record CompareOptions(
         defaults.put("old", "");
         defaults.put("data", System.getProperty("java.io.tmpdir"));
         defaults.put("jvm", "");
+        defaults.put("old-jvm", "-XX:InitialRAMPercentage=6");
         defaults.put("server", "");
         defaults.put("build", "loadtest/target");
         defaults.put("results", "loadtest/RESULTS.md");
@@ -109,7 +112,8 @@ record CompareOptions(
               --data DIR             where the systems' directories are made; not on a tmpfs, where fsync is free
               --jar FILE             Tidemark; default target/tidemark.jar
               --old FILE             an older build: a peer for appends, with a control, and in --archive, --fresh and --builds
-              --jvm "ARGUMENTS"      for Tidemark's JVM
+              --jvm "ARGUMENTS"      for Tidemark's JVM, after those that bin/tidemark gives it
+              --old-jvm "ARGUMENTS"  those that the bin/tidemark of the older build gives; default -XX:InitialRAMPercentage=6
               --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
               --results FILE         default loadtest/RESULTS.md; written when all jobs and peers were measured
@@ -181,7 +185,8 @@ record CompareOptions(
                 jar,
                 old.isEmpty() ? jar : existing(old),
                 Path.of(value(values, "data")).toAbsolutePath(),
-                arguments(value(values, "jvm")),
+                arguments(System.getProperty("launcherFlags", "") + " " + value(values, "jvm")),
+                arguments(value(values, "old-jvm") + " " + value(values, "jvm")),
                 arguments(value(values, "server")),
                 build,
                 Path.of(value(values, "results")),
@@ -242,7 +247,8 @@ record CompareOptions(
     /** How one build is started beside another one. */
     Tidemark.Start build(Path build) {
         Tidemark.Start start = server();
-        return new Tidemark.Start(build, start.parent(), start.jvmArguments(), start.arguments(), start.environment());
+        return new Tidemark.Start(
+                build, start.parent(), build.equals(jar) ? jvm : oldJvm, start.arguments(), start.environment());
     }
 
     /** How Tidemark is started, with more settings from the environment. */
