@@ -187,7 +187,7 @@ public final class Archive implements AutoCloseable {
      * Looks for missing files of a stream and notes them in {@link #troubles}. Cheap, above all if nothing changed since the last look.
      * Blocks; one thread at a time.
      *
-     * @return true if the newest files were lost while the server runs; the next fold finds out what is left
+     * @return true if the newest files were lost while the server runs, or a read has met damage; the next fold finds out what is left
      * @throws ArchiveException if the folder can't be read
      */
     public boolean look(StreamRecord record) {
@@ -199,7 +199,7 @@ public final class Archive implements AutoCloseable {
         if (!now.equals(before) && stream.bytes() == 0) {
             bytesSeen.put(record.id(), Disk.bytesIn(folderOf(root, record.id())));
         }
-        return !now.equals(before) && !stream.endsAsItDid();
+        return (!now.equals(before) && !stream.endsAsItDid()) || stream.hasNewHoles();
     }
 
     /** Bytes that a stream has on disk. If its archive wasn't opened yet, the last {@link #look} tells. No I/O. */

@@ -2,6 +2,7 @@ package dev.tidemark.archive;
 
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.List;
@@ -114,6 +115,24 @@ public interface ArchiveAppender extends ArchiveReader {
      * @throws ArchiveException if files were lost that must be folded again first, or if a file can't be removed
      */
     Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
+
+    /** The damaged places of the newest file that reads have met, in rising order; none unless one is new since the last call. */
+    default List<Gap> takeHoles() {
+        return List.of();
+    }
+
+    /** Lets the places of {@link #takeHoles} count as new when a read meets them again. */
+    default void forgetHoles() {}
+
+    /**
+     * Writes the newest file anew, with events in the place of its damaged parts. Call this only between folds.
+     *
+     * @param events in rising order
+     * @return false if nothing was changed, because the file wouldn't be whole then
+     */
+    default boolean mend(List<Slice> events) {
+        return false;
+    }
 
     /** Closes files; the next call opens them again. */
     void close();

@@ -95,7 +95,8 @@ class FoldCycle {
                     fold.proven(prove(fold));
                     return know(fold);
                 })
-                .compose(known -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
+                .compose(known -> Mending.run(reader, fold))
+                .compose(mended -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
                 .map(folded -> foldLossesAtEnd(fold))
                 .compose(folded -> trim(fold).transform(trimmed -> {
                     fold.trimTrouble = trimmed.succeeded()

@@ -34,6 +34,9 @@ public final class ArchiveFiles implements AutoCloseable {
     /** The time of folds, Unix milliseconds. Only adopted streams ask for it. */
     public final AtomicLong wallMs = new AtomicLong(Sample.DAY);
 
+    /** True if the archives write blocks from now on. */
+    public volatile boolean blocks;
+
     /** An archive as a new process opens it. */
     public StreamArchive open(Path root) {
         return open(root, Disk.REAL);
@@ -48,6 +51,7 @@ public final class ArchiveFiles implements AutoCloseable {
             new StreamRecords(root).create(record);
         }
         Archive archive = new Archive(root, Limits.DEFAULT, 200, disk, wallMs::get);
+        archive.writeBlocksWhen(() -> blocks);
         archives.add(archive);
         return archive.stream(record);
     }

@@ -157,18 +157,24 @@ public final class ExcerptReader {
         // way.
         int fine = RollFileHeader.SPACING_OF_BLOCKS;
         for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
-            if (read(cycle, near) == Found.EXCERPT) {
+            if (isReachable(cycle, near)) {
                 return near;
             }
         }
         for (int i = 0; i < JUMPS_MAX && at < count; i++) {
-            if (read(cycle, at) == Found.EXCERPT) {
+            if (isReachable(cycle, at)) {
                 return at;
             }
             at += step;
             step = i < 16 ? step : step * 2;
         }
         return -1;
+    }
+
+    /** Reads by way of the index. A used tailer would walk to a near place from where it was, and so into the damage. */
+    private boolean isReachable(int cycle, long number) {
+        close();
+        return read(cycle, number) == Found.EXCERPT;
     }
 
     /**

@@ -6,10 +6,12 @@ import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Makes one page of an archive. One thread. */
@@ -69,6 +71,25 @@ final class ArchiveRead {
         Position first = start.first();
         ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE);
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());
+    }
+
+    /** Widens damaged places to the events around them. Leaves out those that lie before the newest file. */
+    List<Gap> widened(List<Gap> damaged) {
+        Position fileStart = lease.lastBefore(lease.files() - 1);
+        List<Gap> widened = new ArrayList<>();
+        for (Gap gap : damaged) {
+            if (fileStart != null && gap.to().isAfter(fileStart)) {
+                Chunk before = reverse(gap.from().next(), Position.ZERO, 1, 1).events();
+                Chunk behind = forward(gap.to(), Position.MAX, 1, 1).events();
+                widened.add(new Gap(
+                        before.count() == 0 ? Position.ZERO : before.last(),
+                        behind.count() == 0
+                                ? lease.view().readableThrough()
+                                : behind.first().previous(),
+                        gap.reason()));
+            }
+        }
+        return widened.stream().distinct().toList();
     }
 
     /** Searches backwards, file by file, for the oldest event of a page. */

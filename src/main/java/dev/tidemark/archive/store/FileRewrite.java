@@ -14,8 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.function.LongPredicate;
 
-/** Writes the good prefix of a roll file into a new one that takes its place. */
+/** Writes the good prefix of a roll file, or the mended file, into a new one that takes its place. */
 final class FileRewrite {
     /** Directory below the archive's, in which the new file is made. */
     static final String DIRECTORY = "rewrite.tmp";
@@ -41,6 +42,21 @@ final class FileRewrite {
      * @param isDamaged true to keep the old file beside the new one; otherwise that is only done if it has holes
      */
     void keep(ExcerptReader from, ArchiveTotals to, boolean isDamaged) throws IOException {
+        var unused = rewrite(to, copy -> copy(from, to, copy), copied -> isDamaged || copied < to.count);
+    }
+
+    /** Writes the file with the end {@code to} anew, as {@link FileMending} copies it. False if nothing was changed. */
+    boolean mend(FileMending mending, ArchiveTotals to) throws IOException {
+        return rewrite(to, mending::run, copied -> false);
+    }
+
+    private interface Content {
+        /** False if the new file is of no use. */
+        boolean writeTo(FileMending.Copy copy) throws IOException;
+    }
+
+    /** @param keepsOld tells by the number of excerpts in the new file whether the old one stays beside it */
+    private boolean rewrite(ArchiveTotals to, Content content, LongPredicate keepsOld) throws IOException {
         Path old = folder.file(to.cycle);
         Path directory = folder.path().resolve(DIRECTORY);
         Disk.deleteTree(directory);
@@ -49,25 +65,30 @@ final class FileRewrite {
         }
         Disk.createDirectories(directory);
         ArchiveFolder aside = folder.at(directory);
-        ArchiveTotals copied = new ArchiveTotals();
-        copied.roll(to.cycle);
-        OpenQueue queue = OpenQueue.open(aside, to.cycle, blockBytes, spacingOf(old));
+        NewFile file = new NewFile(OpenQueue.open(aside, to.cycle, blockBytes, spacingOf(old)), to.cycle);
+        boolean isUseful;
         try {
-            copy(from, to.count, queue, copied);
+            isUseful = content.writeTo(file);
+            if (isUseful && file.copied.count == 0) {
+                throw new IOException("nothing of it can be read");
+            }
         } catch (IOException | RuntimeException | Error e) {
             throw Disk.failed(old + " can't be written anew", e);
         } finally {
-            queue.release();
+            file.queue.release();
         }
-        disk.force(aside.file(to.cycle));
-        if (isDamaged || copied.count < to.count) {
-            keepOld(old, folder.freeName(old, ArchiveFolder.DAMAGED));
+        if (isUseful) {
+            disk.force(aside.file(to.cycle));
+            if (keepsOld.test(file.copied.count)) {
+                keepOld(old, folder.freeName(old, ArchiveFolder.DAMAGED));
+            }
+            Files.move(aside.file(to.cycle), old, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            disk.forceDirectory(folder.path());
+            to.count = file.copied.count;
+            to.end = file.copied.end;
         }
-        Files.move(aside.file(to.cycle), old, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        disk.forceDirectory(folder.path());
         Disk.deleteTree(directory);
-        to.count = copied.count;
-        to.end = copied.end;
+        return isUseful;
     }
 
     private static int spacingOf(Path file) throws IOException {
@@ -76,25 +97,35 @@ final class FileRewrite {
         }
     }
 
-    private static void copy(ExcerptReader from, long count, OpenQueue queue, ArchiveTotals copied) throws IOException {
-        int cycle = copied.cycle;
-        long reserved = 0;
-        for (long at = 0; at >= 0 && at < count; ) {
-            Found found = from.read(cycle, at);
-            at = found == Found.NOTHING ? from.jump(cycle, at, count) : at + 1;
-            if (found != Found.EXCERPT) {
-                continue;
+    private static boolean copy(ExcerptReader from, ArchiveTotals end, FileMending.Copy to) throws IOException {
+        for (long at = 0; at >= 0 && at < end.count; ) {
+            Found found = from.read(end.cycle, at);
+            at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;
+            if (found == Found.EXCERPT) {
+                to.write(from.excerpt().bytes(), from.excerpt().length());
             }
-            int length = from.excerpt().length();
+        }
+        return true;
+    }
+
+    private static final class NewFile implements FileMending.Copy {
+        private final OpenQueue queue;
+        private final ArchiveTotals copied = new ArchiveTotals();
+        private long reserved;
+
+        NewFile(OpenQueue queue, int cycle) {
+            this.queue = queue;
+            copied.roll(cycle);
+        }
+
+        @Override
+        public void write(byte[] excerpt, int length) throws IOException {
             if (copied.count > 0 && copied.end + length + 4 > reserved) {
                 reserved = copied.end + Math.max(length, RESERVE_STEP);
-                queue.space(cycle).reserve(copied.end, reserved - copied.end, 1);
+                queue.space(copied.cycle).reserve(copied.end, reserved - copied.end, 2);
             }
-            copied.wrote(queue.write(cycle, from.excerpt().bytes(), length));
+            copied.wrote(queue.write(copied.cycle, excerpt, length));
             queue.checkPlace(copied);
-        }
-        if (copied.count == 0) {
-            throw new IOException("nothing of it can be read");
         }
     }
 

@@ -52,15 +52,27 @@ final class SliceBlocks {
     /** The events that are in no piece yet. The writer has the first of them. */
     private final Deque<Slice> rest;
 
-    private SliceBlocks(List<Slice> slices, BlockWriter writer) {
+    private final int blockBytes;
+
+    private SliceBlocks(List<Slice> slices, BlockWriter writer, int blockBytes) {
+        this.blockBytes = blockBytes;
         rest = new ArrayDeque<>(slices);
         this.writer = writer;
     }
 
     /** The pieces of slices whose ids rise. */
     static List<Piece> of(List<Slice> slices) {
+        return of(slices, BLOCK_BYTES);
+    }
+
+    /** The pieces with blocks that are as large as possible. */
+    static List<Piece> fewest(List<Slice> slices) {
+        return of(slices, Integer.MAX_VALUE);
+    }
+
+    private static List<Piece> of(List<Slice> slices, int blockBytes) {
         try (BlockWriter writer = BlockWriter.borrow()) {
-            SliceBlocks cut = new SliceBlocks(slices, writer);
+            SliceBlocks cut = new SliceBlocks(slices, writer, blockBytes);
             cut.all(slices);
             return cut.pieces;
         }
@@ -137,7 +149,7 @@ final class SliceBlocks {
             return;
         }
         writer.add(chunk, i);
-        if (!writer.hasRoom() || (writer.payloadBytes() >= BLOCK_BYTES && writer.count() >= EVENTS_MIN)) {
+        if (!writer.hasRoom() || (writer.payloadBytes() >= blockBytes && writer.count() >= EVENTS_MIN)) {
             finish();
         }
     }

@@ -66,6 +66,7 @@ public final class StreamArchive implements ArchiveAppender {
     private final ArchiveFolder folder;
     private final KnownDirectory directory;
     private final OpenFiles files;
+    private final Holes holes = new Holes();
 
     /** Held during every call that writes, and while the end is searched for. */
     private final Object writing = new Object();
@@ -302,6 +303,11 @@ public final class StreamArchive implements ArchiveAppender {
                     ArchiveException.Kind.IO,
                     "files of the archive in " + folder + " aren't there: it can't be read now");
         }
+        if (damaged) {
+            page.gaps().stream()
+                    .filter(gap -> gap.reason() == Gap.Reason.DAMAGED)
+                    .forEach(holes::met);
+        }
         return page;
     }
 
@@ -447,6 +453,49 @@ public final class StreamArchive implements ArchiveAppender {
             }
             write(() -> pruning.run(path(), files, archive.disk(), missing -> view = view.next(view.end(), missing)));
             return pruning.next();
+        }
+    }
+
+    /** True if {@link #takeHoles} has something to give. */
+    public boolean hasNewHoles() {
+        return holes.hasNew();
+    }
+
+    @Override
+    public List<Gap> takeHoles() {
+        List<Gap> met = holes.take();
+        return met.isEmpty()
+                ? met
+                : read(List::of, lease -> new ArchiveRead(lease, id.generation(), stripe).widened(met));
+    }
+
+    @Override
+    public void forgetHoles() {
+        holes.forget();
+    }
+
+    @Override
+    public boolean mend(List<Slice> events) {
+        synchronized (writing) {
+            Position unused = prove();
+            ArchiveTotals end = view.end().copy();
+            boolean mended;
+            try (ReaderLease lease = files.lease()) {
+                FileMending mending =
+                        new FileMending(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
+                mended = new FileRewrite(folder, archive.blockBytes(), archive.disk()).mend(mending, end);
+            } catch (IOException e) {
+                // The file may be another one by now. The next look at the end finds that out.
+                files.retire();
+                inDoubt = true;
+                throw Disk.failed("the archive of " + id + " can't be mended", e);
+            }
+            if (mended) {
+                takeUp(end);
+                holes.forget();
+                archive.troubles().mended(id, files.name(end.cycle), 0);
+            }
+            return mended;
         }
     }
 

@@ -39,8 +39,13 @@ public class StreamArchiveIT extends ArchiveContract {
     protected ArchiveAppender create() {
         new StreamRecords(root).create(RECORD);
         Archive archive = new Archive(root, Limits.DEFAULT);
+        archive.writeBlocksWhen(this::writesBlocks);
         archives.add(archive);
         return archive.stream(RECORD);
+    }
+
+    protected boolean writesBlocks() {
+        return false;
     }
 
     /** The old one is left as it is: nothing is closed, nothing forced. */
