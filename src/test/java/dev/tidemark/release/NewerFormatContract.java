@@ -173,7 +173,7 @@ abstract class NewerFormatContract {
     }
 
     private static boolean isMarked(Path tier) {
-        return Files.exists(tier.resolve("s/!needs-a-newer-version"));
+        return Files.exists(tier.resolve("s/!needs-a-newer-version/format-" + NEWER));
     }
 
     @ParameterizedTest

@@ -8,12 +8,14 @@ import dev.tidemark.server.ServerProcess;
 import dev.tidemark.server.Signals;
 import dev.tidemark.server.TestJvms;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -59,6 +61,33 @@ class OlderServerIT extends NewerFormatContract {
             Path tier = work.resolve("mixed");
             Map<String, String> settings = Release.ofNode(tier, redis.port(), TestJvms.freePort());
             assertRefused("cluster", tier.resolve("s"), "again", settings, "serve", "--port", "0");
+        }
+    }
+
+    @Test
+    void placesWithBlocksOrPacksAreRefusedAndStayAsTheyAre() throws Exception {
+        Path sample = Files.createDirectories(work.resolve("blocks"));
+        Release.tar("-xzf", BlockFormatIT.SAMPLE, "--no-same-owner", "-C", sample);
+        for (String part : List.of("archive", "redis")) {
+            assertRefused("data", sample.resolve("data/" + part), "blocks/data", Map.of(), "serve", "--port", "0");
+        }
+        Path tier = sample.resolve("tier");
+        assertRefused("copy", tier, "new", Release.withTier(tier), "serve", "--port", "0");
+        Path backup = sample.resolve("backup");
+        assertRefused("copy", backup, "restored", Map.of(), "restore", backup.toString());
+    }
+
+    @Test
+    void withoutBlocksThereIsAWayBack() {
+        Path data = work.resolve("there and back");
+        List<String> lines = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
+        try (ServerProcess present = ServerProcess.start(data, Map.of("TIDEMARK_ARCHIVE_BLOCKS", "false"))) {
+            assertEquals(201, present.api().append("a", lines).status());
+            present.terminate();
+        }
+        try (ServerProcess old = ServerProcess.launchJar(jar(), data, Map.of(), "serve", "--port", "0")) {
+            old.awaitReady();
+            assertEquals(lines, old.api().payloads("/v1/streams/a/events"));
         }
     }
 

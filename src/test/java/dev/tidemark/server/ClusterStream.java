@@ -37,7 +37,8 @@ final class ClusterStream implements AutoCloseable {
         ProducerClient client =
                 new ProducerClient("producer-" + number, name, () -> address(nodes.get()), ANSWER_MS_MAX);
         // A request has between 1 and so many events. A tenth more makes up for the time that answers take.
-        batchMax = Math.max(1, 22 * rate * PAUSE_MS / 10_000);
+        // Some streams also get batches that are large enough for packs.
+        batchMax = Math.max(number % 6 == 0 ? 14 : 1, 22 * rate * PAUSE_MS / 10_000);
         writer = new ProducerWriter(number, seed, batchMax, PAUSE_MS, client);
         follower = new ResumingFollower(name, cluster::api, "&heartbeat=1&batch=true", ANSWER_MS_MAX);
     }

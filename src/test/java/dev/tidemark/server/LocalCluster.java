@@ -58,6 +58,9 @@ final class LocalCluster implements AutoCloseable {
                 "the-secret-of-the-nodes-of-the-harness",
                 "TIDEMARK_REDIS_REPLICAS",
                 "1",
+                // A stream that moves gets packs and single entries in turn.
+                "TIDEMARK_REDIS_PACK",
+                nodesMade % 3 == 2 ? "off" : "on",
                 "TIDEMARK_TIER_URL",
                 tier.toUri().toString(),
                 "TIDEMARK_TIER_MAX_LAG",

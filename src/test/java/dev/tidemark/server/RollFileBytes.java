@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import dev.tidemark.archive.ArchiveFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,8 @@ import java.util.stream.Stream;
 
 /** Roll files of a data directory as bytes, for damage from outside. Fault model: somebody changes, removes or exchanges files. */
 final class RollFileBytes {
+    private static final String ZSTD_MAGIC = "(\u00b5/\u00fd";
+
     private RollFileBytes() {}
 
     /** All roll files, oldest first. */
@@ -49,6 +52,19 @@ final class RollFileBytes {
                 throw new IOException("short write");
             }
         }
+    }
+
+    /** Changes one bit of a compressed block, counted from 0. */
+    static void flipBlock(Path file, int block) throws IOException {
+        String bytes = new String(ArchiveFiles.read(file, 0, 1 << 20), StandardCharsets.ISO_8859_1);
+        int at = -1;
+        for (int i = 0; i <= block; i++) {
+            at = bytes.indexOf(ZSTD_MAGIC, at + 1);
+            if (at < 0) {
+                throw new IllegalStateException("block " + block + " isn't there");
+            }
+        }
+        ArchiveFiles.flip(file, at + 20);
     }
 
     /** Puts the excerpt of one payload once more in the place of the next one's, which has the same length. */

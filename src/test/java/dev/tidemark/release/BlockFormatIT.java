@@ -1,0 +1,163 @@
+package dev.tidemark.release;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.server.Api;
+import dev.tidemark.server.Command;
+import dev.tidemark.server.ServerProcess;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Format 3 opens whole. The sample has the data directory of a killed server, with blocks in the archive and packs that only Redis has, and
+ * its tier and a backup from before those packs. If the file is missing, this build writes it.
+ */
+class BlockFormatIT {
+    static final Path SAMPLE = Path.of("src/test/resources/formats/3.tar.gz");
+
+    private static final List<String> STREAMS = List.of("plain", "sorted");
+
+    @TempDir
+    Path work;
+
+    private JsonObject recorded;
+
+    @BeforeEach
+    void unpack() throws Exception {
+        if (!Files.exists(SAMPLE)) {
+            record(Files.createDirectories(work.resolve("recording")));
+        }
+        Release.tar("-xzf", SAMPLE, "--no-same-owner", "-C", work);
+        recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
+    }
+
+    private ServerProcess start(String data, Map<String, String> settings) {
+        Map<String, String> all = new HashMap<>(settings);
+        long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + 10;
+        all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
+        return ServerProcess.start(work.resolve(data), all);
+    }
+
+    private static Api.Answer batch(Api api, String stream, int seq) {
+        String lines = IntStream.range(0, 300)
+                .mapToObj(n ->
+                        "{\"batch\":" + seq + ",\"n\":" + n + ",\"text\":\"large enough to be archived as it is\"}")
+                .collect(Collectors.joining("\n"));
+        return api.send(api.request(Api.stream(stream) + "/events")
+                .header("Content-Type", "application/x-ndjson")
+                .headers("Producer-Id", "batches", "Producer-Epoch", "1", "Producer-Seq", "" + seq)
+                .POST(HttpRequest.BodyPublishers.ofString(lines)));
+    }
+
+    @Test
+    void aKilledServerGoesOn() throws IOException {
+        try (ServerProcess server = start("data", Release.withTier(work.resolve("tier")))) {
+            JsonObject streams = recorded.getJsonObject("killed");
+            NewerFormatContract.SOON.untilAsserted(
+                    () -> SamplesIT.assertHas(streams, Release.streams(server.api()), ""));
+            for (String stream : STREAMS) {
+                assertTrue(batch(server.api(), stream, 1).json().getBoolean("duplicate"));
+                assertTrue(batch(server.api(), stream, 2).json().getBoolean("duplicate"));
+                assertEquals(201, batch(server.api(), stream, 3).status());
+                assertEquals(
+                        0,
+                        server.api().get(Api.stream(stream) + "/audit").json().getInteger("mismatches"));
+            }
+            Command.against(server.url(), "verify").succeeded();
+            server.assertCleanLog();
+        }
+    }
+
+    @Test
+    void theTierAndTheBackupOpen() throws IOException {
+        Command.run(List.of(
+                        "restore",
+                        work.resolve("backup").toString(),
+                        "--data",
+                        work.resolve("restored").toString()))
+                .succeeded();
+        try (ServerProcess restored = start("restored", Map.of());
+                ServerProcess filled = start("filled", Release.withTier(work.resolve("tier")))) {
+            for (ServerProcess server : List.of(restored, filled)) {
+                for (String stream : STREAMS) {
+                    SamplesIT.assertHas(
+                            recorded.getJsonObject("copied")
+                                    .getJsonObject(stream)
+                                    .getJsonArray("events"),
+                            Release.streams(server.api()).getJsonObject(stream).getJsonArray("events"),
+                            stream);
+                }
+                assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 3\n"));
+            }
+        }
+    }
+
+    private static JsonObject whenFinal(Api api, int events) {
+        NewerFormatContract.SOON.until(
+                () -> api.events("/v1/streams/sorted/events?view=sealed").size() == events);
+        return Release.streams(api);
+    }
+
+    private static void record(Path into) throws Exception {
+        Map<String, String> settings = Release.withTier(into.resolve("tier"));
+        settings.put("TIDEMARK_FOLD_MAX_LAG", "1h");
+        JsonObject recorded = new JsonObject();
+        try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
+            Api api = server.api();
+            api.put("sorted", "{\"stripes\":2,\"acceptance_window\":\"1s\"}");
+            for (String stream : STREAMS) {
+                batch(api, stream, 0);
+                api.append(stream, "text/plain", "no JSON".getBytes(StandardCharsets.UTF_8));
+                api.fold(stream);
+                batch(api, stream, 1);
+            }
+            recorded.put("copied", whenFinal(api, 601));
+            STREAMS.forEach(api::fold);
+            Command.against(server.url(), "backup", into.resolve("backup").toString())
+                    .succeeded();
+            server.terminate();
+        }
+        try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
+            // A server packs from its second batch on.
+            server.api().append("other", Collections.nCopies(10, "0"));
+            server.api().fold("other");
+            for (String stream : STREAMS) {
+                batch(server.api(), stream, 2);
+                Release.append(server.api(), stream, "1", "Idempotency-Key", "last");
+            }
+            recorded.put("killed", whenFinal(server.api(), 902));
+        }
+        Files.writeString(
+                into.resolve("recorded.json"),
+                recorded.put("ended_ms", System.currentTimeMillis()).encode());
+        Release.tar(
+                "-czSf",
+                SAMPLE,
+                "--owner=0",
+                "--group=0",
+                "--numeric-owner",
+                "--exclude=lock",
+                "--exclude=redis.*",
+                "--exclude=redis-server*",
+                "-C",
+                into,
+                "recorded.json",
+                "data",
+                "tier",
+                "backup");
+    }
+}
