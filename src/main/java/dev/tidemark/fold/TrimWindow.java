@@ -144,7 +144,9 @@ final class TrimWindow {
             return Future.succeededFuture(false);
         }
         Position watermark = fold.archive.readableThrough();
-        return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), Position.ZERO, watermark, PAGE))
+        // A pack that the last trim has left may have events below, which count as gone.
+        Position after = fold.firstLive.previous();
+        return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, watermark, PAGE))
                 .map(pages -> {
                     Position highest = watermark;
                     for (LiveLogPage page : pages) {

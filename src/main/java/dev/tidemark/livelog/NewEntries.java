@@ -26,8 +26,14 @@ public record NewEntries(List<Event> events, List<Block> packs, long sharedBefor
         return new NewEntries(events, List.of(), 0);
     }
 
-    /** Packs the events of a stripe, unless one of them is too large for that. */
+    /**
+     * Packs the events of a stripe, unless one of them is too large for that. The first pack has at least two events, because Redis uses up
+     * the first event's id for a check.
+     */
     public static NewEntries packed(int stripe, List<Event> events, long sharedBefore, int packBytes) {
+        if (events.size() < 2) {
+            return new NewEntries(events, List.of(), sharedBefore);
+        }
         long left = 0;
         for (Event event : events) {
             if (!BlockWriter.takes(event.payload().length, event.type(), event.extras())) {

@@ -1,6 +1,10 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.store.ForwardPage;
+import dev.tidemark.archive.store.SliceExcerpts;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.StoredRequest;
@@ -25,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One stream's archive in memory, for tests of those who fold and read. Any thread may call anything.
  *
+ * <p>After {@link #encode}, events are kept as the real archive's excerpts, and pages are made of these by the real code.
+ *
  * <p>Fault model:
  *
  * <ul>
@@ -47,17 +53,15 @@ public final class MemoryArchive implements ArchiveAppender {
      * An excerpt: an event or missing ordinals.
      *
      * @param fileMs where the time of its file begins
+     * @param excerpt null unless the archive encodes; the events of a block have the same one
      */
     private record Item(
             long fileMs,
             @Nullable Event event,
             int stripe,
             @Nullable Missing missing,
-            @Nullable Map<Integer, List<StoredRequest>> producers) {
-        Item(long fileMs, @Nullable Event event, int stripe, @Nullable Missing missing) {
-            this(fileMs, event, stripe, missing, null);
-        }
-    }
+            @Nullable Map<Integer, List<StoredRequest>> producers,
+            @Nullable Excerpt excerpt) {}
 
     /** @param before the event before it */
     private record Missing(OrdinalRange ordinals, boolean lost, Position after, Position through, Position before) {
@@ -85,6 +89,8 @@ public final class MemoryArchive implements ArchiveAppender {
     private final Map<Integer, StripeCount> prunedCounts = new TreeMap<>();
     private Position prunedThrough = Position.ZERO;
     private boolean prunesNewest;
+    private boolean encodes;
+    private boolean writesBlocks;
     private int forced;
     private int published;
     private Position watermark = Position.ZERO;
@@ -145,6 +151,35 @@ public final class MemoryArchive implements ArchiveAppender {
         return items.isEmpty() ? 0 : items.get(items.size() - 1).fileMs;
     }
 
+    /** Keeps excerpts from now on, with blocks or without. The first call comes before the first append. */
+    public synchronized void encode(boolean blocks) {
+        encodes = true;
+        writesBlocks = blocks;
+    }
+
+    /** Number of events that are in blocks. */
+    public synchronized long eventsInBlocks() {
+        return items.stream()
+                .filter(item -> item.excerpt != null && item.excerpt.block() != null)
+                .count();
+    }
+
+    /** The place at which the excerpt begins that has an item. A block is there as a whole, or not at all. */
+    private static int startOf(List<Item> all, int place) {
+        int start = place;
+        while (isInsideBlock(all, start)) {
+            start--;
+        }
+        return start;
+    }
+
+    private static boolean isInsideBlock(List<Item> all, int place) {
+        return place > 0
+                && place < all.size()
+                && all.get(place).excerpt != null
+                && all.get(place).excerpt == all.get(place - 1).excerpt;
+    }
+
     /** Its files are as long as this from now on. */
     public synchronized void rollEvery(long ms) {
         rollMs = ms;
@@ -173,6 +208,9 @@ public final class MemoryArchive implements ArchiveAppender {
             if (event != null && (left-- == 0 || !which.test(event.id()))) {
                 break;
             }
+        }
+        while (isInsideBlock(items, size)) {
+            size++;
         }
         if (items.subList(size, published).stream().anyMatch(item -> item.missing != null && item.missing.lost)) {
             return;
@@ -251,7 +289,7 @@ public final class MemoryArchive implements ArchiveAppender {
 
     /** The process dies; of what wasn't forced, the first {@code unforcedKept} excerpts are still there. */
     public synchronized void crash(int unforcedKept) {
-        cut(Math.min(items.size(), forced + unforcedKept));
+        cut(startOf(items, Math.min(items.size(), forced + unforcedKept)));
         forced = items.size();
         published = items.size();
         watermark = lastEventId(items.size());
@@ -300,15 +338,7 @@ public final class MemoryArchive implements ArchiveAppender {
     public synchronized void append(List<Slice> slices) {
         live();
         repair();
-        List<Item> events = new ArrayList<>();
-        long fileMs = 0;
-        for (Slice slice : slices) {
-            for (int i = slice.from(); i < slice.to(); i++) {
-                fileMs = events.isEmpty() ? fileFor(slice.chunk().position(i)) : fileMs;
-                events.add(
-                        new Item(fileMs, slice.chunk().event(i), slice.chunk().stripe(i), null));
-            }
-        }
+        List<Item> events = itemsOf(slices);
         if (events.isEmpty()) {
             return;
         }
@@ -324,17 +354,39 @@ public final class MemoryArchive implements ArchiveAppender {
         } catch (ArchiveException e) {
             appendFaults = appendFaults.less();
             if (e.kind() != ArchiveException.Kind.DISK_FULL) {
-                items.addAll(events.subList(0, events.size() / 2));
+                items.addAll(events.subList(0, startOf(events, events.size() / 2)));
             }
             inDoubt = true;
             throw e;
         }
         if (callsLeft == 1) {
             // killed in the middle of the slice
-            items.addAll(events.subList(0, events.size() / 2));
+            items.addAll(events.subList(0, startOf(events, events.size() / 2)));
             live();
         }
         items.addAll(events);
+    }
+
+    /** The events as the archive has them after an append. */
+    private List<Item> itemsOf(List<Slice> slices) {
+        List<Item> events = new ArrayList<>();
+        if (!encodes) {
+            slices.forEach(slice -> add(events, slice, null));
+            return events;
+        }
+        for (Excerpt excerpt : SliceExcerpts.of(slices, writesBlocks)) {
+            ChunkBuilder read = new ChunkBuilder(generation, 0);
+            excerpt.eachPart(part -> part.addTo(read));
+            add(events, read.view().slice(), excerpt);
+        }
+        return events;
+    }
+
+    private void add(List<Item> events, Slice slice, @Nullable Excerpt excerpt) {
+        for (int i = slice.from(); i < slice.to(); i++) {
+            long fileMs = events.isEmpty() ? fileFor(slice.chunk().position(i)) : events.get(0).fileMs;
+            events.add(new Item(fileMs, slice.chunk().event(i), slice.chunk().stripe(i), null, null, excerpt));
+        }
     }
 
     private void refuseUnlessRising(List<Item> events) {
@@ -417,7 +469,9 @@ public final class MemoryArchive implements ArchiveAppender {
         repair();
         calls.add("missing " + ordinals);
         Missing missing = new Missing(ordinals, lost, after, through, lastEventId(items.size()));
-        items.add(new Item(newestFileMs(), null, stripe, missing));
+        ExcerptCodec codec = new ExcerptCodec();
+        codec.missing(stripe, ordinals, lost, after, through, missing.before);
+        items.add(new Item(newestFileMs(), null, stripe, missing, null, encodes ? SliceExcerpts.read(codec) : null));
         if (lost && missing.isAmongEvents()) {
             lossesAmongEvents.add(new Gap(after, through, Gap.Reason.LOST));
         }
@@ -435,7 +489,7 @@ public final class MemoryArchive implements ArchiveAppender {
         calls.add("producers " + requests.values().stream().mapToInt(List::size).sum());
         Map<Integer, List<StoredRequest>> copy = new TreeMap<>();
         requests.forEach((stripe, ofStripe) -> copy.put(stripe, List.copyOf(ofStripe)));
-        items.add(new Item(newestFileMs(), null, 0, null, copy));
+        items.add(new Item(newestFileMs(), null, 0, null, copy, null));
     }
 
     @Override
@@ -696,6 +750,9 @@ public final class MemoryArchive implements ArchiveAppender {
     public synchronized ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
         failRead();
         Position limit = Position.min(through, readable);
+        if (encodes && damages.isEmpty()) {
+            return readExcerpts(after, limit, eventsMax, bytesMax);
+        }
         List<Event> events = new ArrayList<>();
         List<Gap> gaps = new ArrayList<>();
         Position seen = after;
@@ -739,6 +796,24 @@ public final class MemoryArchive implements ArchiveAppender {
             gaps.add(new Gap(seen, limit, Gap.Reason.DAMAGED));
         }
         return page(events, gaps, false);
+    }
+
+    private ArchivePage readExcerpts(Position after, Position limit, int eventsMax, int bytesMax) {
+        ForwardPage page = new ForwardPage(
+                new ChunkBuilder(generation, 0),
+                after,
+                limit,
+                eventsMax,
+                bytesMax,
+                record -> loss(new Missing(
+                        record.ordinals(), true, record.missingAfter(), record.missingThrough(), record.key())));
+        for (int i = 0; i < published && !page.isDone(); i++) {
+            Excerpt excerpt = items.get(i).excerpt;
+            if (excerpt != null && !isInsideBlock(items, i)) {
+                page.take(excerpt, false);
+            }
+        }
+        return page.end(readable);
     }
 
     @Override

@@ -16,6 +16,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperWorld;
+import dev.tidemark.livelog.FakeEntry;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.LiveLogException.Kind;
@@ -52,6 +53,7 @@ import java.util.stream.Stream;
  *   <li>The archive's disk and files: {@link SimulatedDisk}. The oldest files may be pruned: {@link SimulatedPruning}.
  *   <li>The tier may be required, and lag: {@link SimulatedTier}.
  *   <li>Process: killed with anything under way, stopped in order, handed over, paused. Recovery and hand-over are the real ones.
+ *   <li>Packs and blocks come and go with each process: {@link SimulatedPacking}.
  *   <li>Memory: short for a moment, so that events leave it, folded or not.
  *   <li>Clock: steps back and ahead; {@link ClockJumps far jumps} for a while.
  * </ul>
@@ -86,6 +88,7 @@ class PipelineSimulation implements Simulation {
     private final SimulatedDisk disk;
     private final SimulatedPruning pruning;
     private final SimulatedTier tier;
+    private final SimulatedPacking packing;
     private final List<SimulatedFollower> followers = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
     private final int stripes;
@@ -131,6 +134,7 @@ class PipelineSimulation implements Simulation {
         clockJumps = new ClockJumps(random, world, ledger, this::note);
         disk = new SimulatedDisk(random, world, ledger, this::note);
         pruning = new SimulatedPruning(seed, world, ledger, this::note);
+        packing = new SimulatedPacking(seed, world, this::note);
         world.open();
         image = world.liveLog.image();
         olderRedis = new OlderRedis(seed, world);
@@ -162,7 +166,7 @@ class PipelineSimulation implements Simulation {
     }
 
     private void note(String what) {
-        trace.add(what);
+        trace.add(SimulatedPacking.shortened(what));
     }
 
     private StreamFold newFold() {
@@ -189,6 +193,11 @@ class PipelineSimulation implements Simulation {
         olderRedis.step();
         prune();
         tier.step();
+        if (packing.oneIn(40)) {
+            foreignInsidePack();
+        } else if (packing.oneIn(60)) {
+            fullRedis();
+        }
         switch (random.nextInt(32)) {
             case 0, 1, 2, 3, 4, 5 -> append();
             case 6, 7, 8 -> pass(random.nextInt(random.nextInt(10) == 0 ? 4_000 : 60));
@@ -223,15 +232,16 @@ class PipelineSimulation implements Simulation {
     private void append() {
         List<NewEvent> events = new ArrayList<>();
         List<String> names = new ArrayList<>();
-        for (int i = 1 + random.nextInt(4); i > 0; i--) {
-            String name = Integer.toString(++sent);
+        String padding = packing.padding();
+        for (int i = 1 + random.nextInt(4) + packing.moreEvents(); i > 0; i--) {
+            String name = ++sent + padding;
             names.add(name);
             events.add(new NewEvent(name.getBytes(StandardCharsets.UTF_8), ContentType.JSON, claimed(), null));
         }
         int stripe = random.nextInt(stripes);
         ledger.sent(names);
         note("append " + names + " to " + stripe);
-        world.append(stripe, events).onComplete(answer -> {
+        world.append(stripe, events, packing.request()).onComplete(answer -> {
             if (answer.succeeded()) {
                 note("acked " + names + " " + answer.result().ids());
                 ledger.watch(() -> ledger.stored(names, answer.result().ids()));
@@ -394,6 +404,36 @@ class PipelineSimulation implements Simulation {
         note(world.liveLog.arriveLate() + " late commands arrive");
     }
 
+    /** Others add an entry among the ids of a pack that is on its way. */
+    private void foreignInsidePack() {
+        if (forgetful || olderRedis.happens() || redisDisturbed) {
+            return;
+        }
+        world.liveLog.holdBytes(Command.APPEND);
+        append();
+        for (int i = 0; i < stripes; i++) {
+            if (world.liveLog.addForeignInsidePack(world.liveStream().stripe(i))) {
+                note("others add an entry inside a pack of " + i);
+                // A start that finds a foreign entry at the end can't tell whether events are missing.
+                ledger.expectGaps();
+            }
+        }
+        world.liveLog.arrive();
+        pass(400);
+    }
+
+    /** Redis is full for one of some appends that are under way together. */
+    private void fullRedis() {
+        note("Redis is full for a moment");
+        refused = true;
+        world.liveLog.holdReplies(Command.APPEND);
+        append();
+        world.liveLog.refuseNext(Command.APPEND, Kind.OUT_OF_MEMORY, 1);
+        append();
+        append();
+        world.liveLog.deliver();
+    }
+
     /** An append is stored, its answer is lost, and the look for it fails at first. */
     private void unanswered() {
         note("answer lost, look fails");
@@ -495,7 +535,7 @@ class PipelineSimulation implements Simulation {
             return;
         }
         StripeId stripe = world.liveStream().stripe(random.nextInt(stripes));
-        List<Event> there = world.liveLog.events(stripe);
+        List<FakeEntry> there = world.liveLog.entries(stripe);
         switch (random.nextInt(6)) {
             case 0 -> image = world.liveLog.image();
             case 1, 2 -> {
@@ -512,17 +552,17 @@ class PipelineSimulation implements Simulation {
                     // A fence behind it, or on its way, hides that there was a newest one.
                     boolean hidden = redisDisturbed || world.liveLog.isFenced(stripe);
                     if (taken < there.size() - 1 || !hidden) {
-                        Event event = there.get(taken);
-                        note("others remove " + event.id());
-                        world.liveLog.removeByOthers(stripe, event.entry());
+                        Position entry = there.get(taken).id();
+                        note("others remove " + entry);
+                        world.liveLog.removeByOthers(stripe, entry);
                     }
                 }
             }
             case 4 -> {
                 if (!there.isEmpty()) {
-                    Event event = there.get(random.nextInt(there.size()));
-                    note("others trim below " + event.id());
-                    world.liveLog.trimByOthers(stripe, event.entry());
+                    Position entry = there.get(random.nextInt(there.size())).id();
+                    note("others trim below " + entry);
+                    world.liveLog.trimByOthers(stripe, entry);
                 }
             }
             default -> {
@@ -612,6 +652,7 @@ class PipelineSimulation implements Simulation {
         folding = Future.succeededFuture(Position.ZERO);
         fold = newFold();
         tier.restarted();
+        packing.started();
         reads = newReads();
         readers.restarted(world.liveStream(), reads);
         boolean inOrder = stripes == 1 && windowMs == 0;

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.FrontierOfTheStart.Fault;
 import dev.tidemark.keeper.KeeperWorld;
+import dev.tidemark.livelog.FakePacks.Bug;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.Windows;
@@ -104,6 +105,43 @@ class PipelineSimulationTest {
             simulation.world().liveLog.ignoreFences();
             return simulation;
         });
+    }
+
+    @Test
+    void aPackUnderItsFirstIdIsFound() {
+        Simulation.assertFoundSoon("a pack under its first id", "", seed -> with(seed, Bug.UNDER_FIRST_ID));
+    }
+
+    @Test
+    void aPackAroundAForeignEntryIsFound() {
+        Simulation.assertFound("a pack without its guard entry", seed -> with(seed, Bug.NO_GUARD));
+    }
+
+    private static PipelineSimulation with(long seed, Bug... bugs) {
+        PipelineSimulation simulation = new PipelineSimulation(seed);
+        simulation.world().liveLog.packs.buildIn(bugs);
+        return simulation;
+    }
+
+    @Test
+    void aTrimOfAPackThatReachesAboveWIsFound() {
+        Simulation.assertFoundSoon(
+                "a trim inside a pack above W", "isn't forced", seed -> new PipelineSimulation(seed) {
+                    @Override
+                    FoldCycle newCycle(KeeperWorld of, LiveLogTrimmer trimmer, SafeMark safe) {
+                        return new FoldCycle(of, of.liveLog, trimmer, new Windows(), safe, of.clock) {
+                            @Override
+                            Position trimBelow(StreamFold fold, TrimBounds.Bounds wanted) {
+                                Position below = super.trimBelow(fold, wanted);
+                                return of.liveLog.entries(fold.stream.stripe(0)).stream()
+                                        .filter(entry -> fold.stream.stripes() == 1
+                                                && entry.first().isBefore(below))
+                                        .map(entry -> entry.id().next())
+                                        .reduce(below, Position::max);
+                            }
+                        };
+                    }
+                });
     }
 
     @Test

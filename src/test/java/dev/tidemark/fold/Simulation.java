@@ -33,7 +33,7 @@ public interface Simulation {
                 if (failures.isEmpty()) {
                     System.out.println(String.join("\n", simulation.trace()));
                 }
-                failures.add("seed " + seed + ": " + e);
+                failures.add("seed " + seed + ": " + SimulatedPacking.shortened(e.toString()));
                 // A long run tells of each failure at once.
                 System.out.println(failures.get(failures.size() - 1));
             }
@@ -67,7 +67,8 @@ public interface Simulation {
                 broken.apply(seed).run(STEPS);
             } catch (AssertionError | RuntimeException found) {
                 if (String.valueOf(found.getMessage()).contains(symptom)) {
-                    System.out.println(bug + " is found by seed " + seed + ": " + found.getMessage());
+                    System.out.println(bug + " is found by seed " + seed + ": "
+                            + SimulatedPacking.shortened(String.valueOf(found.getMessage())));
                     return;
                 }
             }

@@ -18,16 +18,22 @@ final class FakeAppender implements StripeAppender {
     }
 
     @Override
+    public NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
+        return log.entriesOf(stripe, events, sharedBefore);
+    }
+
+    @Override
     public Future<Void> append(StripeId stripe, NewEntries entries) {
         List<Event> sent = List.copyOf(entries.events());
         long bytes = sent.stream().mapToLong(event -> event.payload().length).sum();
+        NewEntries stored = new NewEntries(sent, entries.packs(), entries.sharedBefore());
         bytesInFlight += bytes;
         Future<Void> answered = connection.send(
                 FakeLiveLog.Command.APPEND,
                 "append " + stripe + " " + sent.size() + " from "
                         + (sent.isEmpty() ? "" : sent.get(0).entry()),
                 () -> {
-                    log.append(stripe, sent);
+                    log.append(stripe, stored);
                     return null;
                 });
         return answered.onComplete(done -> bytesInFlight -= bytes);

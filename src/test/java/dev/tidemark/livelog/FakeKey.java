@@ -3,18 +3,16 @@ package dev.tidemark.livelog;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One stream key of {@link FakeLiveLog}, with Redis's rules for ids. */
+/** One stream key of {@link FakeLiveLog}, with Redis's rules for ids. Pages and counts are made by the real code. */
 final class FakeKey {
-    /** Foreign entries are empty. */
-    private final TreeMap<Position, Optional<Event>> entries = new TreeMap<>();
+    private final TreeMap<Position, FakeEntry> entries = new TreeMap<>();
 
     private final List<Position> quarantine = new ArrayList<>();
     /** Whose live log it is, as a consumer group says it; null if there is none. */
@@ -51,9 +49,8 @@ final class FakeKey {
         if (mark == null
                 && (entries.isEmpty()
                         || witness.ordinal() < 0
-                        || events().stream()
-                                .anyMatch(event -> event.entry().equals(witness.entry())
-                                        && event.ordinal() == witness.ordinal()))) {
+                        || (entries.containsKey(witness.entry())
+                                && entries.get(witness.entry()).counts().ordinal() == witness.ordinal()))) {
             mark = stripe;
         }
         return isOf(stripe);
@@ -68,19 +65,27 @@ final class FakeKey {
         return new StripeAppender.Displaced(to, mark == null ? "" : LiveLogKeys.mark(mark), entries.size());
     }
 
-    void add(Position entry, @Nullable Event event) {
-        if (!entry.isAfter(lastGenerated)) {
+    void add(FakeEntry entry) {
+        if (!entry.id().isAfter(lastGenerated)) {
             throw new LiveLogException(
-                    LiveLogException.Kind.ID_TOO_LOW, entry + " isn't above the top id " + lastGenerated);
+                    LiveLogException.Kind.ID_TOO_LOW, entry.id() + " isn't above the top id " + lastGenerated);
         }
-        entries.put(entry, Optional.ofNullable(event));
-        lastGenerated = entry;
+        entries.put(entry.id(), entry);
+        lastGenerated = entry.id();
     }
 
-    void append(List<Event> events) {
-        for (Event event : events) {
-            add(event.entry(), event);
-        }
+    /** The entry that comes before the packs of an append, and is deleted at once. */
+    void guard(Position first) {
+        add(FakeEntry.foreign(first));
+        remove(first);
+    }
+
+    Position position() {
+        return lastGenerated;
+    }
+
+    List<FakeEntry> entries() {
+        return List.copyOf(entries.values());
     }
 
     void fence(Position fence) {
@@ -102,36 +107,32 @@ final class FakeKey {
     }
 
     LiveLogCensus census() {
-        return new LiveLogCensus(
-                true,
-                entries.size(),
-                entries.isEmpty() ? 0 : ordinal(entries.firstEntry()),
-                entries.isEmpty() ? 0 : ordinal(entries.lastEntry()));
+        return entries.isEmpty()
+                ? EntryEnd.NONE.census(0, EntryEnd.NONE)
+                : oldest().counts().census(entries.size(), newest().counts());
     }
 
-    private static long ordinal(Map.Entry<Position, Optional<Event>> entry) {
-        return entry.getValue().map(Event::ordinal).orElse(0L);
+    private FakeEntry oldest() {
+        return entries.firstEntry().getValue();
+    }
+
+    FakeEntry newest() {
+        return entries.lastEntry().getValue();
     }
 
     StripeAppender.Quarantined quarantine(Position after, boolean everything, int count) {
-        Position last = after;
-        Position highest = Position.ZERO;
-        int seen = 0;
-        int moved = 0;
-        for (Map.Entry<Position, Optional<Event>> entry :
-                List.copyOf(entries.tailMap(after, false).entrySet())) {
-            if (seen++ == count) {
-                return new StripeAppender.Quarantined(moved, highest, last, true);
-            }
-            last = entry.getKey();
-            if (everything || entry.getValue().isEmpty()) {
-                remove(last);
-                quarantine.add(last);
-                highest = last;
-                moved++;
-            }
+        PageWalk walk = walk(after, Position.MAX, count, false);
+        if (everything) {
+            walk.takeAllAsForeign();
         }
-        return new StripeAppender.Quarantined(moved, highest, last, seen == count);
+        LiveLogPage seen = page(walk);
+        Position highest = Position.ZERO;
+        for (PageWalk.Entry entry : walk.foreign()) {
+            highest = entry.id();
+            remove(highest);
+            quarantine.add(highest);
+        }
+        return new StripeAppender.Quarantined(walk.foreign().size(), highest, seen.last(), seen.full());
     }
 
     /** What was moved there. */
@@ -153,52 +154,62 @@ final class FakeKey {
     }
 
     long trim(Position minId) {
-        NavigableMap<Position, Optional<Event>> below = entries.headMap(minId, false);
-        int count = below.size();
+        NavigableMap<Position, FakeEntry> below = entries.headMap(minId, false);
+        long count = below.isEmpty()
+                ? 0
+                : oldest().counts()
+                        .events(below.size(), below.lastEntry().getValue().counts());
         below.clear();
         return count;
     }
 
     List<Event> events() {
-        return entries.values().stream().flatMap(Optional::stream).toList();
+        return entries.values().stream()
+                .flatMap(entry -> entry.events().stream())
+                .toList();
     }
 
     LiveLogPage pageAfter(Position after, Position through, int count) {
-        return after.compareTo(through) >= 0
-                ? new LiveLogPage(List.of(), 0, after, false)
-                : page(entries.subMap(after, false, through, true), after, count);
+        return page(walk(after, through, count, false));
     }
 
     LiveLogPage pageBefore(Position before, Position from, int count) {
-        return from.compareTo(before) >= 0
-                ? new LiveLogPage(List.of(), 0, before, false)
-                : page(entries.subMap(from, true, before, false).descendingMap(), before, count);
+        return page(walk(before, from, count, true));
     }
 
-    private static LiveLogPage page(NavigableMap<Position, Optional<Event>> range, Position start, int count) {
-        List<Event> events = new ArrayList<>();
-        int seen = 0;
-        Position last = start;
-        for (Map.Entry<Position, Optional<Event>> entry : range.entrySet()) {
-            if (seen == count) {
-                break;
-            }
-            entry.getValue().ifPresent(events::add);
-            last = entry.getKey();
-            seen++;
+    private PageWalk walk(Position start, Position bound, int count, boolean reverse) {
+        return new PageWalk(this::fetch, start, bound, count, reverse, 1);
+    }
+
+    private Future<List<PageWalk.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
+        NavigableMap<Position, FakeEntry> range = (reverse ? entries.descendingMap() : entries).tailMap(start, true);
+        return Future.succeededFuture(range.values().stream()
+                .takeWhile(entry ->
+                        reverse ? !entry.id().isBefore(end) : !entry.id().isAfter(end))
+                .limit(count)
+                .map(FakeEntry::read)
+                .toList());
+    }
+
+    private static LiveLogPage page(PageWalk walk) {
+        Future<LiveLogPage> page = walk.run();
+        if (!page.succeeded()) {
+            throw new AssertionError("a page wasn't made", page.cause());
         }
-        return new LiveLogPage(List.copyOf(events), seen - events.size(), last, seen == count);
+        return page.result();
     }
 
     LiveLogState state() {
-        boolean none = entries.isEmpty();
-        long bytes = events().stream().mapToLong(e -> 40 + e.payload().length).sum();
+        if (entries.isEmpty()) {
+            return new LiveLogState(true, 0, Position.ZERO, Position.ZERO, lastGenerated, 0);
+        }
         return new LiveLogState(
                 true,
-                entries.size(),
-                none ? Position.ZERO : entries.firstKey(),
-                none ? Position.ZERO : entries.lastKey(),
+                oldest().end().events(entries.size(), newest().end()),
+                oldest().first(),
+                newest().id(),
                 lastGenerated,
-                bytes);
+                events().stream().mapToLong(e -> 40 + e.payload().length).sum(),
+                newest().end().sharedAfter());
     }
 }

@@ -63,6 +63,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     /** All that Redis holds at one moment. */
     public record Image(Map<StripeId, FakeKey> keys, Map<StreamName, String> seams, Map<StreamName, String> registry) {}
 
+    /** Tells which appends are packed: at first, none. */
+    public final FakePacks packs = new FakePacks();
+
     private final Map<StripeId, FakeKey> keys = new TreeMap<>(FakeLiveLog::byText);
     private final Map<StreamName, String> seams = new TreeMap<>();
     private final Map<StreamName, String> registry = new TreeMap<>();
@@ -185,12 +188,27 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     /** Somebody else's entry, without an ordinal. */
     public synchronized void addForeign(StripeId stripe, Position entry) {
-        keys.computeIfAbsent(stripe, s -> new FakeKey(null)).add(entry, null);
+        keys.computeIfAbsent(stripe, s -> new FakeKey(null)).add(FakeEntry.foreign(entry));
     }
 
     /** Somebody else's entry that looks exactly like one of ours. */
     public synchronized void forge(StripeId stripe, Event event) {
-        append(stripe, List.of(event));
+        key(stripe).add(FakeEntry.plain(event, 0));
+    }
+
+    /** Somebody else copies the newest pack of a stripe to another, and changes a byte. */
+    synchronized void copyDamaged(StripeId from, StripeId to) {
+        key(to).add(key(from).newest().damaged());
+    }
+
+    /** Somebody else adds an entry among the ids of the newest packs, if the key still takes that. False if it doesn't. */
+    public synchronized boolean addForeignInsidePack(StripeId stripe) {
+        FakeKey key = keys.get(stripe);
+        Position inside = key == null ? null : packs.insideUnstored(stripe, key);
+        if (inside != null) {
+            addForeign(stripe, inside);
+        }
+        return inside != null;
     }
 
     /** Somebody else sets a key's position (XSETID). */
@@ -212,7 +230,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         }
     }
 
-    /** Somebody else trims (XTRIM MINID); returns how many entries are gone. */
+    /** Somebody else trims (XTRIM MINID); returns how many events are gone. */
     @CanIgnoreReturnValue
     public synchronized long trimByOthers(StripeId stripe, Position minId) {
         FakeKey key = keys.get(stripe);
@@ -237,8 +255,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         FakeKey key = new FakeKey(new StripeId(other, stripe.index()));
         for (Event event : events(stripe)) {
             byte[] payload = "another's".getBytes(StandardCharsets.UTF_8);
-            key.add(
-                    event.entry(),
+            key.add(FakeEntry.plain(
                     new Event(
                             event.id(),
                             event.entry(),
@@ -247,7 +264,8 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
                             false,
                             event.type(),
                             null,
-                            payload));
+                            payload),
+                    0));
         }
         keys.put(stripe, key);
     }
@@ -304,6 +322,12 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     public synchronized List<Event> events(StripeId stripe) {
         FakeKey key = keys.get(stripe);
         return key == null || key.isOfAnother(stripe) ? List.of() : key.events();
+    }
+
+    /** The entries of a stripe, oldest first. */
+    public synchronized List<FakeEntry> entries(StripeId stripe) {
+        FakeKey key = keys.get(stripe);
+        return key == null || key.isOfAnother(stripe) ? List.of() : key.entries();
     }
 
     /** Whether a key's position is above its newest entry. */
@@ -495,8 +519,12 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         keys.computeIfAbsent(stripe, FakeKey::new);
     }
 
-    void append(StripeId stripe, List<Event> events) {
-        key(stripe).append(events);
+    synchronized NewEntries entriesOf(StripeId stripe, List<Event> events, long sharedBefore) {
+        return packs.entries(stripe, events, sharedBefore);
+    }
+
+    void append(StripeId stripe, NewEntries entries) {
+        packs.append(key(stripe), entries);
     }
 
     StripeAppender.Displaced prove(StripeId stripe, StripeAppender.Witness witness) {
@@ -535,7 +563,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         if (fencesIgnored) {
             return;
         }
-        key(stripe).fence(fence);
+        packs.fence(stripe, key(stripe), fence);
     }
 
     private FakeKey key(StripeId stripe) {

@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Event;
-import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
@@ -17,9 +15,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** The fake keeps the contract, and its faults do what they say. */
-final class FakeLiveLogTest extends LiveLogContract {
+final class FakeLiveLogTest extends PackContract {
     private final FakeLiveLog log = new FakeLiveLog();
-    private final StripeId stripe = new StripeId(new StreamId(new StreamName("faults"), new Generation(5)), 0);
     private final AtomicInteger closed = new AtomicInteger();
 
     @Override
@@ -50,6 +47,16 @@ final class FakeLiveLogTest extends LiveLogContract {
     @Override
     protected void addForeign(StripeId to, Position entry) {
         log.addForeign(to, entry);
+    }
+
+    @Override
+    protected void removeByOthers(StripeId from, Position entry) {
+        log.removeByOthers(from, entry);
+    }
+
+    @Override
+    protected void copyDamaged(StripeId from, StripeId to) {
+        log.copyDamaged(from, to);
     }
 
     @Override

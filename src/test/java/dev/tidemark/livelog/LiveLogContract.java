@@ -32,9 +32,9 @@ import org.junit.jupiter.api.Test;
 public abstract class LiveLogContract {
     private static final long MS = 1_764_440_000_000L;
 
-    private final StreamId stream =
+    final StreamId stream =
             new StreamId(new StreamName("contract"), Generation.random(new java.util.SplittableRandom()));
-    private final StripeId stripe = new StripeId(stream, 0);
+    final StripeId stripe = new StripeId(stream, 0);
 
     protected abstract LiveLogReader reader();
 
@@ -135,11 +135,11 @@ public abstract class LiveLogContract {
         return turned;
     }
 
-    private StripeAppender connected() {
+    StripeAppender connected() {
         return await(onLoop(() -> connector().connect(() -> {})));
     }
 
-    private StripeAppender withKey() {
+    StripeAppender withKey() {
         StripeAppender appender = connected();
         await(onLoop(() -> appender.create(stripe)));
         return appender;
@@ -152,7 +152,7 @@ public abstract class LiveLogContract {
         return appender;
     }
 
-    private LiveLogPage all() {
+    LiveLogPage all() {
         return await(reader().range(stripe, Position.ZERO, Position.MAX, 1_000));
     }
 

@@ -36,6 +36,9 @@ final class ReadSimulation {
     final World world = new World().stepped();
     private final Random random;
     private final int faults;
+    /** True if most batches are packs in Redis. */
+    private final boolean packs;
+
     private final StreamSource source;
     private final SeamRead seams = new SeamRead(stream -> FoldStatus.NONE, world);
     private final List<Runnable> checks = new ArrayList<>();
@@ -55,6 +58,7 @@ final class ReadSimulation {
     ReadSimulation(long seed, int faults, Function<World, StreamSource> source) {
         random = Seeds.random(seed);
         this.faults = faults;
+        packs = seed % 3 > 0;
         this.source = source.apply(world);
         pace = new ReadPace(
                 1 + random.nextInt(20), 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(2), 100);
@@ -138,10 +142,14 @@ final class ReadSimulation {
             world.refuse(1 + random.nextInt(3));
         }
         int count = 1 + random.nextInt(6);
+        boolean packed = packs && count > 1 && random.nextInt(4) > 0;
         for (int i = 0; i < count; i++) {
             world.append(
                     ("{\"n\":" + i + "}").getBytes(StandardCharsets.UTF_8),
-                    random.nextInt(10) == 0 ? 1 + random.nextInt(3) : 0);
+                    (i == 0 || !packed) && random.nextInt(10) == 0 ? 1 + random.nextInt(3) : 0);
+        }
+        if (packed) {
+            world.pack(count, 1 + random.nextInt(50));
         }
     }
 

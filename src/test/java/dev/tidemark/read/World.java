@@ -21,10 +21,13 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.Snapshots;
+import dev.tidemark.livelog.FakeEntry;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.livelog.NewEntries;
+import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
@@ -39,6 +42,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +71,9 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     /** So what is pruned was meant to go. */
     private static final StreamSettings PRUNED =
             StreamSettings.DEFAULT.with(Map.of(Setting.ARCHIVE_MAX_AGE, 30L * 24 * 3_600_000));
+
+    /** The pack of each event that is or was in one. */
+    private final Map<Position, FakeEntry> packs = new HashMap<>();
 
     private final Set<Position> pruned = new HashSet<>();
     private final Set<Position> lost = new HashSet<>();
@@ -162,6 +169,20 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         notifyFollowers();
     }
 
+    /** Makes packs of the newest events, which were appended just now and have no ordinal left out between them. */
+    void pack(int count, int packBytes) {
+        List<Event> batch = all.subList(all.size() - count, all.size());
+        for (FakeEntry pack : FakeEntry.of(NewEntries.packed(0, batch, 0, packBytes))) {
+            pack.events().forEach(event -> packs.put(event.id(), pack));
+        }
+    }
+
+    /** The entry of Redis that has an event. */
+    private FakeEntry entryOf(Position event) {
+        FakeEntry pack = packs.get(event);
+        return pack != null ? pack : FakeEntry.plain(redis.get(event), 0);
+    }
+
     @CanIgnoreReturnValue
     public World nextMs(long more) {
         ms += more;
@@ -226,8 +247,10 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     /** Trims at most {@code count} folded entries. */
     @CanIgnoreReturnValue
     public World trim(int count) {
-        for (int i = 0; i < count && !redis.isEmpty() && !redis.firstKey().isAfter(watermark); i++) {
-            redis.pollFirstEntry();
+        for (int i = 0;
+                i < count && !redis.isEmpty() && !entryOf(redis.firstKey()).id().isAfter(watermark);
+                i++) {
+            remove(redis.firstKey());
         }
         return this;
     }
@@ -291,9 +314,17 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         return this;
     }
 
-    /** Somebody else removes an entry from Redis. */
-    public void removeByOthers(Position entry) {
-        redis.remove(entry);
+    /** Somebody else removes an event's entry from Redis. */
+    public void removeByOthers(Position event) {
+        remove(event);
+    }
+
+    private void remove(Position event) {
+        FakeEntry pack = packs.get(event);
+        redis.remove(event);
+        if (pack != null) {
+            redis.subMap(pack.first(), true, pack.id(), true).clear();
+        }
     }
 
     public void delete() {
@@ -758,6 +789,9 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     final class FakeLiveLog implements LiveLogReader {
         @Override
         public Future<LiveLogPage> range(StripeId stripe, Position after, Position through, int count) {
+            if (!packs.isEmpty()) {
+                return new PageWalk(this::fetch, after, through, count, false, 1).run();
+            }
             return command(() -> page(
                     through.isAfter(after) ? redis.subMap(after, false, through, true) : new TreeMap<>(),
                     after,
@@ -766,12 +800,25 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
         @Override
         public Future<LiveLogPage> rangeReverse(StripeId stripe, Position before, Position from, int count) {
+            if (!packs.isEmpty()) {
+                return new PageWalk(this::fetch, before, from, count, true, 1).run();
+            }
             return command(() -> page(
                     before.isAfter(from)
                             ? redis.subMap(from, true, before, false).descendingMap()
                             : new TreeMap<>(),
                     before,
                     count));
+        }
+
+        /** Each part of a page is a command, so anything may happen between two parts. */
+        private Future<List<PageWalk.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
+            return command(() -> (reverse ? redis.descendingMap() : redis)
+                    .subMap(start, true, end, true).keySet().stream()
+                            .filter(event -> entryOf(event).id().equals(event))
+                            .limit(count)
+                            .map(event -> entryOf(event).read())
+                            .toList());
         }
 
         private LiveLogPage page(NavigableMap<Position, Event> range, Position start, int count) {

@@ -77,7 +77,7 @@ final class PackQueue {
 
     PackQueue(RedisLink link) {
         this.link = link;
-        link.beforeEachCommand(this::send);
+        link.holdsBack(this::send, this::fail);
     }
 
     /** Number of appends that aren't sent yet. */
@@ -90,6 +90,10 @@ final class PackQueue {
     }
 
     Future<Void> append(byte[] key, NewEntries entries) {
+        if (link.isShut()) {
+            return link.context()
+                    .failedFuture(new LiveLogException(Kind.NOT_SENT, "the connection to Redis is closed"));
+        }
         long bytes = 0;
         for (Block pack : entries.packs()) {
             bytes += PACK_OVERHEAD_BYTES + pack.bytes().length;
@@ -107,14 +111,24 @@ final class PackQueue {
         return answer.future();
     }
 
-    private void send() {
-        if (waiting.isEmpty()) {
-            return;
-        }
-        List<Append> sent = waiting;
-        long bytes = waitingBytes;
+    private List<Append> takeWaiting() {
+        List<Append> taken = waiting;
         waiting = new ArrayList<>();
         waitingBytes = 0;
+        return taken;
+    }
+
+    /** Waiting appends fail like those that were sent. So the keeper sends them again behind these, and doesn't refuse them. */
+    private void fail(Throwable unknown) {
+        takeWaiting().forEach(append -> append.answer.fail(unknown));
+    }
+
+    private void send() {
+        if (waiting.isEmpty() || link.isShut()) {
+            return;
+        }
+        long bytes = waitingBytes;
+        List<Append> sent = takeWaiting();
         unanswered++;
         link.write(request(sent), bytes).onComplete(done -> {
             unanswered--;

@@ -23,6 +23,7 @@ import io.vertx.redis.client.ResponseType;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +68,7 @@ public final class RedisLink {
 
     private boolean asksReplicas;
     private Runnable beforeEach = () -> {};
+    private Consumer<Throwable> afterAll = unknown -> {};
     /** Takes the time of each command. */
     private DurationHistogram times = new DurationHistogram();
 
@@ -206,9 +208,15 @@ public final class RedisLink {
         times = commandTimes;
     }
 
-    /** Lets somebody who holds commands back send these before any other. */
-    void beforeEachCommand(Runnable send) {
+    /**
+     * Takes the one who holds commands back.
+     *
+     * @param send sends them; called before any other command
+     * @param fail fails them; called when the connection is gone, after all others have failed
+     */
+    void holdsBack(Runnable send, Consumer<Throwable> fail) {
         beforeEach = send;
+        afterAll = fail;
     }
 
     /** Makes {@link #write} wait for replicas. */
@@ -230,6 +238,11 @@ public final class RedisLink {
 
     boolean isOpen() {
         return open && !retiring;
+    }
+
+    /** True once the connection is gone. One that is about to go is neither open nor shut. */
+    boolean isShut() {
+        return !open;
     }
 
     int inFlight() {
@@ -465,5 +478,6 @@ public final class RedisLink {
             AsyncResult<Response> outcome = sent.outcome();
             sent.complete(outcome == null ? unknown : outcome);
         }
+        afterAll.accept(unknown.cause());
     }
 }

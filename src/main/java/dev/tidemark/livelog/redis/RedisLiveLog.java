@@ -217,12 +217,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     @Override
     public Future<StripeAppender> connect(Runnable onClosed) {
-        return connect(settings.commandMs(), onClosed, link -> {
-            Future<@Nullable Response> ofPacks = link.send(Scripts.load(PackQueue.SCRIPT));
-            return link.send(Scripts.load(Scripts.APPEND))
-                    .compose(sha1 -> ofPacks.map(loaded -> sha1))
-                    .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack));
-        });
+        return connect(
+                settings.commandMs(),
+                onClosed,
+                link -> link.send(Scripts.load(PackQueue.SCRIPT))
+                        .compose(loaded -> link.send(Scripts.load(Scripts.APPEND)))
+                        .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack)));
     }
 
     /** Makes a connection that may be used, because the prefix is ours. */

@@ -10,11 +10,11 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.ClusterTable.Owner;
 import dev.tidemark.livelog.ClusterTable.Rows;
 import dev.tidemark.livelog.LiveLogAdmin;
-import dev.tidemark.livelog.LiveLogContract;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
+import dev.tidemark.livelog.PackContract;
 import dev.tidemark.livelog.RealLiveLog;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.StripeAppender;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The real live log keeps the contract. */
-final class RedisLiveLogIT extends LiveLogContract {
+final class RedisLiveLogIT extends PackContract {
     private static RedisProcess redis;
     private static RealLiveLog real;
 
@@ -101,6 +101,22 @@ final class RedisLiveLogIT extends LiveLogContract {
     @Override
     protected void addForeign(StripeId to, Position entry) {
         redis.ask("XADD", RedisSettings.of(redis.address()).keys().live(to), entry.entryId(), "who", "somebody");
+    }
+
+    @Override
+    protected void removeByOthers(StripeId from, Position entry) {
+        redis.ask("XDEL", RedisSettings.of(redis.address()).keys().live(from), entry.entryId());
+    }
+
+    @Override
+    protected void copyDamaged(StripeId from, StripeId to) {
+        LiveLogKeys keys = RedisSettings.of(redis.address()).keys();
+        String script = """
+                local id, fields = unpack(redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', 1)[1])
+                fields[2] = string.sub(fields[2], 1, -2) .. string.char((string.byte(fields[2], -1) + 1) % 256)
+                return redis.call('XADD', KEYS[2], id, unpack(fields))
+                """;
+        redis.ask("EVAL", script, "2", keys.live(from), keys.live(to));
     }
 
     @Override
