@@ -106,7 +106,7 @@ redis:
   prefix: tidemark
   # A batch of 10 events or more as one compressed entry, which only Tidemark can read. That is several times as fast.
   #   auto  in Tidemark's own Redis, unless archive.blocks is false
-  #   on    in any Redis
+  #   on    in any Redis; needs archive.blocks
   #   off   an entry for each event, for programs that read the live log in Redis
   pack: auto
   # appendfsync of Tidemark's own Redis.

@@ -652,6 +652,10 @@ paths:
           in: query
           description: Begin behind this event. Left out, the segment begins with the earliest.
           schema: {type: string}
+        - name: format
+          in: query
+          description: The newest format of stored data that the client reads. From 3 on, compressed blocks come as they are stored.
+          schema: {type: integer, minimum: 1, maximum: 1000000, default: 1}
         - $ref: '#/components/parameters/member'
       responses:
         '200':

@@ -46,6 +46,7 @@ public final class ArchiveCopy {
     private final StreamArchive archive;
     private final ExcerptCodec codec = new ExcerptCodec();
     private Position last;
+    private boolean keepsBlocks = true;
     /** Totals up to {@link #last}; null before the first part. */
     private @Nullable ArchiveTotals totals;
 
@@ -53,6 +54,11 @@ public final class ArchiveCopy {
     public ArchiveCopy(StreamArchive archive, Position after) {
         this.archive = archive;
         last = after;
+    }
+
+    /** Gives each event of a block as an excerpt of its own from now on, for a reader that doesn't know blocks. */
+    public void withoutBlocks() {
+        keepsBlocks = false;
     }
 
     /** The content of the stream's {@code stream.json}. */
@@ -87,10 +93,10 @@ public final class ArchiveCopy {
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
         taken.totals.cycle = start.cycle();
         lease.find(start, excerpt -> {
-            if (excerpt.block() == null || excerpt.firstKey().isAfter(last)) {
+            if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
                 return take(excerpt, taken);
             }
-            // The copy begins inside this block. Its other events are copied one by one.
+            // The events go one by one, also if the copy begins inside this block.
             excerpt.eachPart(event -> {
                 if (event.compareKey(last) > 0) {
                     var unused = take(event, taken);

@@ -98,4 +98,9 @@ public interface ArchiveReader {
     default @Nullable Supplier<byte[]> copiedSegment(Position after) {
         return null;
     }
+
+    /** The same as {@link #copiedSegment}, with each event of a block as an excerpt of its own. */
+    default @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
+        return null;
+    }
 }

@@ -67,7 +67,7 @@ public final class CopiedPages {
     }
 
     /** Loads the excerpt at a place; returns the place behind it, or -1 if none stands there. */
-    private static int load(Excerpt excerpt, byte[] block, int at) {
+    static int load(Excerpt excerpt, byte[] block, int at) {
         int left = block.length - at;
         int claimed = left < ExcerptCodec.HEAD_BYTES ? -1 : ExcerptCodec.intAt(block, at + ExcerptCodec.LENGTH_AT);
         if (claimed < ExcerptCodec.HEAD_BYTES || claimed > left) {

@@ -6,6 +6,7 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -178,7 +179,17 @@ final class BackupCommand implements Callable<Integer> {
             if (!after.equals(Position.ZERO)) {
                 asked.put("after", id.generation().idText(after));
             }
-            return client.call("GET", asked, "streams", id.name().value(), "segment");
+            try {
+                asked.put("format", Integer.toString(StoredFormat.newest()));
+                return client.call("GET", asked, "streams", id.name().value(), "segment");
+            } catch (TidemarkException refused) {
+                if (refused.status() != 400) {
+                    throw refused;
+                }
+                // A server without blocks doesn't know the parameter.
+                asked.remove("format");
+                return client.call("GET", asked, "streams", id.name().value(), "segment");
+            }
         }
 
         Position position(@Nullable String event) {

@@ -10,12 +10,15 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Begins a newer stored format in a cluster, once all living nodes read it. The marks in the shards' folders keep an older node that was only
  * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
  */
 public final class ClusterFormat implements FormatMarks.Places {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterFormat.class);
     /** Shards move one by one after a node has joined. So many looks may pass until one finds all of them served. */
     private static final int LOOKS_MAX = 100;
 
@@ -52,6 +55,7 @@ public final class ClusterFormat implements FormatMarks.Places {
                     scratch);
         }
         FormatMark.write(tier, format, scratch);
+        LOG.info("the cluster has format {} from now on; nodes that don't know it can't join", format);
     }
 
     /** Blocks. */

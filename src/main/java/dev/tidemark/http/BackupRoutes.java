@@ -30,11 +30,12 @@ final class BackupRoutes {
     }
 
     void segment(Exchange exchange, StreamName name) {
-        Parameters parameters = Parameters.of(exchange.target.query(), List.of("after", "member"));
+        Parameters parameters = Parameters.of(exchange.target.query(), List.of("after", "member", "format"));
+        int format = (int) parameters.number("format", 1, 1, 1_000_000);
         String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                backend.of(name, parameters).reads().copy(name, from),
+                backend.of(name, parameters).reads().copy(name, from).map(copy -> copy.inFormat(format)),
                 copy -> exchange.on(copy.next(), first -> {
                     if (first.length == 0) {
                         exchange.empty(204);

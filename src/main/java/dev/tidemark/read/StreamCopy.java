@@ -1,12 +1,14 @@
 package dev.tidemark.read;
 
 import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.tier.SegmentPacker;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of a stream's archive for a backup, pulled piece by piece and read on workers. Nothing is read before it is asked for. Events that
@@ -15,13 +17,15 @@ import java.util.function.Supplier;
 public final class StreamCopy {
     private final StreamSource source;
     private final ArchiveCopy copy;
-    private final Supplier<byte[]> pieces;
+    private final Position after;
+    private int format = 1;
+    /** Null before the first piece. */
+    private @Nullable Supplier<byte[]> pieces;
 
     private StreamCopy(StreamSource source, Position after) {
         this.source = source;
+        this.after = after;
         copy = source.archive().copy(after);
-        Supplier<byte[]> copied = source.archive().copiedSegment(after);
-        pieces = copied == null ? new SegmentPacker(copy)::next : copied;
     }
 
     static Future<StreamCopy> begin(StreamSource source, Position after) {
@@ -48,6 +52,28 @@ public final class StreamCopy {
 
     /** The next bytes of the segment; none at its end. Don't call this before the last call has completed. */
     public Future<byte[]> next() {
-        return source.onWorker(pieces::get);
+        return source.onWorker(() -> {
+            if (pieces == null) {
+                pieces = pieces();
+            }
+            return pieces.get();
+        });
+    }
+
+    /** Names the newest {@link StoredFormat} that the client reads, before the first piece. Otherwise that is 1. */
+    public StreamCopy inFormat(int newest) {
+        format = newest;
+        return this;
+    }
+
+    private Supplier<byte[]> pieces() {
+        boolean plain = format < StoredFormat.BLOCKS;
+        if (plain) {
+            copy.withoutBlocks();
+        }
+        Supplier<byte[]> copied = plain
+                ? source.archive().copiedPlainSegment(after)
+                : source.archive().copiedSegment(after);
+        return copied == null ? new SegmentPacker(copy)::next : copied;
     }
 }

@@ -18,16 +18,23 @@ public record BlockUse(boolean inArchive, String pack, boolean ownRedis) {
     /** The advice is given once in a process, however many shards it has. */
     private static final AtomicBoolean ADVISED = new AtomicBoolean();
 
-    /** Tells the archives and the live log when they may write blocks. */
-    void apply(BlockGate gate, Archive archive, RedisLiveLog liveLog) {
-        if (inArchive) {
-            archive.writeBlocksWhen(gate::isOpenSoon);
+    /**
+     * Tells the archives and the live log when they may write blocks.
+     *
+     * @param hasBegun true if the data has that format already, so that the first batch needn't ask
+     */
+    void apply(BlockGate gate, boolean hasBegun, Archive archive, RedisLiveLog liveLog) {
+        if (!inArchive) {
+            return;
         }
-        boolean auto = pack.equals("auto") && inArchive;
-        if (pack.equals("on") || (auto && ownRedis)) {
+        archive.writeBlocksWhen(gate::isOpenSoon);
+        if (pack.equals("on") || (pack.equals("auto") && ownRedis)) {
             liveLog.packWhen(gate::isOpen);
-        } else if (auto) {
+        } else if (pack.equals("auto")) {
             liveLog.packWhen(BlockUse::advise);
+        }
+        if (hasBegun) {
+            var unused = gate.isOpen();
         }
     }
 

@@ -6,6 +6,7 @@ import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -145,7 +146,12 @@ public final class Shard {
         CallerContext callers = CallerContext.of(vertx);
         liveLog = found.live().liveLog();
         Context loop = ((VertxInternal) vertx).createEventLoopContext();
-        options.blocks().apply(new BlockGate(loop, state.formats()), found.archive(), liveLog);
+        options.blocks()
+                .apply(
+                        new BlockGate(loop, state.formats()),
+                        found.data().format() >= StoredFormat.BLOCKS,
+                        found.archive(),
+                        liveLog);
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(
                 vertx, clock, options.keepers(), liveLog, new AskFold(), ids.ids, options.keeperLimits(), memory);

@@ -274,10 +274,19 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public @Nullable Supplier<byte[]> copiedSegment(Position after) {
+        ObjectStore.Stored segment = segmentAfter(after);
+        return segment == null ? null : cache.pieces(segment);
+    }
+
+    @Override
+    public @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
+        ObjectStore.Stored segment = segmentAfter(after);
+        return segment == null ? null : new PlainSegment(cache, segment);
+    }
+
+    private ObjectStore.@Nullable Stored segmentAfter(Position after) {
         Position begin = localBegin();
         CopiedPages known = after.isBefore(begin) ? copied(begin) : null;
-        return known == null
-                ? null
-                : cache.pieces(index.of(stream).segments().after(after).object());
+        return known == null ? null : index.of(stream).segments().after(after).object();
     }
 }

@@ -1,12 +1,18 @@
 package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.Command;
 import dev.tidemark.server.ServerProcess;
+import dev.tidemark.tier.Backup;
+import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
@@ -93,16 +99,47 @@ class BlockFormatIT {
         try (ServerProcess restored = start("restored", Map.of());
                 ServerProcess filled = start("filled", Release.withTier(work.resolve("tier")))) {
             for (ServerProcess server : List.of(restored, filled)) {
-                for (String stream : STREAMS) {
-                    SamplesIT.assertHas(
-                            recorded.getJsonObject("copied")
-                                    .getJsonObject(stream)
-                                    .getJsonArray("events"),
-                            Release.streams(server.api()).getJsonObject(stream).getJsonArray("events"),
-                            stream);
-                }
+                assertHasCopied(server);
                 assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 3\n"));
             }
+        }
+    }
+
+    /** The command of an older version doesn't say which formats it reads. */
+    @Test
+    void aClientThatNamesNoFormatGetsSegmentsWithoutBlocks() throws IOException {
+        Map<String, String> settings = Release.withTier(work.resolve("tier"));
+        Backup backup = Backup.open(StoreUrl.parse(
+                        Files.createDirectories(work.resolve("plain")).toUri().toString())
+                .open());
+        try (ServerProcess server = start("filled", settings)) {
+            for (String stream : STREAMS) {
+                String record = server.api().get(Api.stream(stream) + "/record").text();
+                StreamId id = RecordText.parse(record).id();
+                backup.record(id, record);
+                byte[] segment =
+                        server.api().get(Api.stream(stream) + "/segment").bytes();
+                assertTrue(backup.add(id, new ByteArrayInputStream(segment)) > 0);
+            }
+        }
+        Command.run(List.of(
+                        "restore",
+                        work.resolve("plain").toString(),
+                        "--data",
+                        work.resolve("restored").toString()))
+                .succeeded();
+        assertFalse(Files.readString(work.resolve("restored/id")).contains("format"));
+        try (ServerProcess restored = start("restored", Map.of())) {
+            assertHasCopied(restored);
+        }
+    }
+
+    private void assertHasCopied(ServerProcess server) {
+        for (String stream : STREAMS) {
+            SamplesIT.assertHas(
+                    recorded.getJsonObject("copied").getJsonObject(stream).getJsonArray("events"),
+                    Release.streams(server.api()).getJsonObject(stream).getJsonArray("events"),
+                    stream);
         }
     }
 
@@ -132,7 +169,7 @@ class BlockFormatIT {
             server.terminate();
         }
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
-            // A server packs from its second batch on.
+            // After a fold, the next batch is packed for certain.
             server.api().append("other", Collections.nCopies(10, "0"));
             server.api().fold("other");
             for (String stream : STREAMS) {

@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data directory, held by this process alone. A file lock on {@code lock} keeps others out as long as the process lives, and {@code id}
@@ -27,6 +29,7 @@ public final class DataDirectory implements AutoCloseable {
     /** The folder that {@link #fillArchive} writes to, and that an interrupted call leaves behind. */
     public static final String UNFINISHED_ARCHIVE = "archive.part";
 
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String LOCK = "lock";
     private static final String ID = "id";
     private static final String RESERVATION = "reservation";
@@ -45,6 +48,7 @@ public final class DataDirectory implements AutoCloseable {
     private final FileChannel lockFile;
     private final String id;
     private final ReservationFile reservation;
+    private volatile int format;
 
     /** Tells that the directory can't be used; the message says which and why. */
     public static final class Refused extends RuntimeException {
@@ -63,10 +67,11 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private DataDirectory(Path path, FileChannel lockFile, String id) {
+    private DataDirectory(Path path, FileChannel lockFile, IdFile id) {
         this.path = path;
         this.lockFile = lockFile;
-        this.id = id;
+        this.id = id.id();
+        format = id.format();
         this.reservation = new ReservationFile(path.resolve(RESERVATION));
     }
 
@@ -237,13 +242,13 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Reads the id, or gives a new directory one. Refuses a newer format. */
-    private static String id(Path path) throws IOException {
+    private static IdFile id(Path path) throws IOException {
         IdFile found = IdFile.read(path.resolve(ID));
         if (found == null) {
             found = IdFile.random();
             found.write(path.resolve(ID));
         }
-        return found.id();
+        return found;
     }
 
     /** Keeps servers out that don't read a {@link dev.tidemark.event.StoredFormat}. Must have returned before anything is written in it. */
@@ -251,7 +256,16 @@ public final class DataDirectory implements AutoCloseable {
         IdFile present = IdFile.read(path.resolve(ID));
         if (present == null || present.format() < format) {
             new IdFile(id, format).write(path.resolve(ID));
+            this.format = format;
+            LOG.info(
+                    "the data directory has format {} from now on; versions that don't know it refuse to start here",
+                    format);
         }
+    }
+
+    /** The format that the directory is marked with. No I/O. */
+    public int format() {
+        return format;
     }
 
     /** The real path of the directory. */
