@@ -147,6 +147,10 @@ final class ReadSimulation {
             world.append(
                     ("{\"n\":" + i + "}").getBytes(StandardCharsets.UTF_8),
                     (i == 0 || !packed) && random.nextInt(10) == 0 ? 1 + random.nextInt(3) : 0);
+            if (packed && random.nextInt(4) == 0) {
+                // A chunk is full, so memory may begin inside the pack.
+                world.seal();
+            }
         }
         if (packed) {
             world.pack(count, 1 + random.nextInt(50));
