@@ -6,6 +6,7 @@ import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.ProducerBounds;
 import dev.tidemark.archive.format.ProducerCheckpoint;
 import dev.tidemark.archive.queue.ExcerptAddress;
+import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.store.ArchiveSearch;
 import dev.tidemark.archive.store.CleanClose;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the excerpts of an archive above a position, part by part, exactly as they stand in the files. {@link ArchiveRebuild} makes an
- * archive of them again. Every part begins with a waypoint, which has the totals before it, and ends with an event. Unreadable excerpts are
- * left out; the next waypoint tells how many there were. Appends and reads go on meanwhile. Blocks; one thread at a time.
+ * archive of them again. Every part begins with a waypoint, which has the totals before it, and ends with an event. A waypoint marks the
+ * place of unreadable excerpts. Appends and reads go on meanwhile. Blocks; one thread at a time.
  */
 public final class ArchiveCopy {
     /**
@@ -92,31 +93,45 @@ public final class ArchiveCopy {
         boolean counted = known != null;
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
         taken.totals.cycle = start.cycle();
+        ExcerptReader reader = lease.reader();
+        var unused = reader.takeHole();
         lease.find(start, excerpt -> {
+            taken.hole |= reader.takeHole();
             if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
-                return take(excerpt, taken);
+                take(excerpt, taken, counted);
+            } else {
+                // The events go one by one, also if the copy begins inside this block.
+                excerpt.eachPart(event -> take(event, taken, counted));
             }
-            // The events go one by one, also if the copy begins inside this block.
-            excerpt.eachPart(event -> {
-                if (event.compareKey(last) > 0) {
-                    var unused = take(event, taken);
-                } else if (!counted) {
-                    taken.totals.read(event, 0);
-                }
-            });
             return taken.isLarge();
         });
         taken.leaveRest();
         return taken;
     }
 
-    /** True if the part is large enough. */
-    private boolean take(Excerpt excerpt, Taken taken) {
-        if (taken.count == 0 && !excerpt.isWaypoint()) {
-            codec.waypoint(archive.id().generation().number(), taken.totals);
+    /** @param counted true if the totals have everything up to {@link #last} already */
+    private void take(Excerpt excerpt, Taken taken, boolean counted) {
+        int order = excerpt.compareKey(last);
+        if (order < 0 || (order == 0 && excerpt.hasEvents())) {
+            // A walk starts early, inside a block or before a hole.
+            taken.hole = false;
+            if (!counted) {
+                taken.totals.read(excerpt, 0);
+            }
+            return;
+        }
+        long generation = archive.id().generation().number();
+        if (taken.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || taken.hole)) {
+            codec.waypoint(generation, taken.totals);
             taken.add(codec.bytes(), codec.length(), taken.totals.last);
         }
-        return taken.take(excerpt);
+        if (taken.hole && !excerpt.isWaypoint() && excerpt.before().isAfter(Position.max(last, taken.totals.last))) {
+            codec.hole(generation, taken.totals, excerpt.before());
+            taken.add(codec.bytes(), codec.length(), excerpt.before());
+            taken.hole = false;
+        }
+        taken.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
+        taken.take(excerpt);
     }
 
     /** The totals before a place: those of the last waypoint, and the excerpts behind that. */
@@ -174,6 +189,9 @@ public final class ArchiveCopy {
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         private int count;
         private int blockBytes;
+        /** True if something unreadable was passed, and the copy doesn't tell that yet. */
+        private boolean hole;
+
         private Position first = Position.ZERO;
         private Position last = Position.ZERO;
         private ArchiveTotals totals = new ArchiveTotals();
@@ -194,8 +212,7 @@ public final class ArchiveCopy {
             count++;
         }
 
-        /** Takes an excerpt; true if the part is large enough. */
-        boolean take(Excerpt excerpt) {
+        void take(Excerpt excerpt) {
             if (!excerpt.hasEvents() && wholeTotals == null) {
                 wholeTotals = totals.copy();
             }
@@ -207,7 +224,6 @@ public final class ArchiveCopy {
                 wholeTotals = null;
                 endsHere();
             }
-            return isLarge();
         }
 
         boolean isLarge() {

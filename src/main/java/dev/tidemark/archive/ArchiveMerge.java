@@ -194,6 +194,9 @@ public final class ArchiveMerge {
         }
 
         private void take(Excerpt excerpt) {
+            if (excerpt.marksHole()) {
+                throw new ArchiveException(ArchiveException.Kind.DAMAGED, "member " + stripe + " is damaged");
+            }
             if (excerpt.isWaypoint()) {
                 pruned = pruned == null ? excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE) : pruned;
             } else if (excerpt.isMissing()) {

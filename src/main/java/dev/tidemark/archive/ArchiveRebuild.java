@@ -57,6 +57,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** The totals without these records. */
     private ArchiveTotals beforeMissing = before;
 
+    /** End of a place that the copy couldn't read, until the next event has come; else {@link Position#ZERO}. */
+    private Position holeThrough = Position.ZERO;
+
     private final Position needed;
 
     private boolean begun;
@@ -138,13 +141,15 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     private void takeNew(Excerpt excerpt) {
         if (!begun) {
-            if (excerpt.isWaypoint() || excerpt.compareKey(needed) < 0) {
+            if ((excerpt.isWaypoint() && !excerpt.marksHole()) || excerpt.compareKey(needed) < 0) {
                 leaveOut(excerpt);
                 return;
             }
             begin();
         }
-        if (excerpt.isWaypoint()) {
+        if (excerpt.marksHole()) {
+            holeThrough = excerpt.key();
+        } else if (excerpt.isWaypoint()) {
             compare(excerpt.key(), excerpt.stripesBefore());
             if (excerpt.cycle() != RollFiles.NONE) {
                 flush();
@@ -277,7 +282,25 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     // ---- writing
 
+    /** Tells readers of a hole before an event. If that event stands where it arrived, the lower ordinals that are missing were in the hole. */
+    private void hole(Excerpt next) {
+        List<OrdinalRange> gone = next.entry().equals(next.key())
+                ? of(next.stripe()).ordinals.missingThrough(next.ordinal() - 1)
+                : List.of();
+        for (OrdinalRange range : gone) {
+            missing(next.stripe(), range, true, last, holeThrough);
+            lostCount += range.lostEvents();
+        }
+        if (gone.isEmpty()) {
+            flush();
+            archive.appendHole(holeThrough);
+        }
+    }
+
     private void event(Excerpt excerpt) {
+        if (holeThrough.isAfter(last)) {
+            hole(excerpt);
+        }
         Position id = excerpt.key();
         boolean full = events.count() >= Limits.SLICE_EVENTS_MAX || events.slabLength() >= Limits.SLICE_BYTES_MAX;
         if (full || id.isAfter(sliceEnd)) {

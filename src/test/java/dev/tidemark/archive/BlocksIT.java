@@ -180,6 +180,7 @@ class BlocksIT {
         StreamArchive again = rebuilt(actual, from, dir.resolve("blocks again"), random);
         assertPage(readAll(wanted), readAll(again), what + ", rebuilt from " + from);
         assertEquals(wanted.end(), again.end(), what);
+        assertEquals(again.events() == 0 ? again.end() : actual.end(), again.end(), what);
     }
 
     private static List<byte[]> parts(StreamArchive archive, Position after, Random random) {
@@ -231,7 +232,6 @@ class BlocksIT {
                         new ArchiveRebuild(archives, StreamArchiveIT.RECORD, Position.ZERO, ms -> {})) {
             parts(archive, after, random).forEach(rebuild::take);
             rebuild.publish();
-            assertEquals(0, rebuild.lost());
         }
         return plain.open(to);
     }
@@ -332,6 +332,101 @@ class BlocksIT {
         assertEquals(1, findings(archive).size(), () -> findings(archive).toString());
         assertTrue(archive.mend(Sample.slices(events)));
         assertSame(events, readAll(archive).events());
+    }
+
+    /** The events of a page are the first or last ones that are left, and each missing one before its end lies in a gap. */
+    private static void assertTellsAll(ArchivePage page, List<Position> all, boolean reverse, int count, String what) {
+        Set<Position> given = new HashSet<>(ids(page));
+        assertTrue(given.size() <= count, what);
+        for (Position id : all) {
+            boolean isBeyond = page.more()
+                    && !given.isEmpty()
+                    && (reverse
+                            ? id.isBefore(page.events().first())
+                            : id.isAfter(page.events().last()));
+            boolean isTold = page.gaps().stream().anyMatch(gap -> id.isAfter(gap.from()) && !id.isAfter(gap.to()));
+            // With an acceptance window, a recorded loss may have events within.
+            boolean mayBeBoth = given.contains(id)
+                    && !page.events().entry(0).equals(page.events().first())
+                    && page.gaps().stream().anyMatch(gap -> gap.reason() == Gap.Reason.LOST);
+            assertTrue(
+                    isBeyond || mayBeBoth || given.contains(id) != isTold,
+                    () -> what + ": " + id + " with " + page.gaps());
+        }
+    }
+
+    @Test
+    void everyEventIsGivenOrInAGapAfterAnyDamageAlsoInCopiesAndAfterACut() {
+        long first = Long.getLong("tidemark.seed", 1);
+        for (long seed = first; seed < first + Long.getLong("tidemark.seeds", 6); seed++) {
+            Random random = new Random(seed);
+            StreamArchive archive = files.open(root);
+            List<Event> events = new ArrayList<>();
+            boolean windowed = random.nextInt(3) == 0;
+            for (Event event : Sample.run(0, 1, 90 * EACH)) {
+                Position entry = windowed ? new Position(event.id().ms() + 9, 0) : event.id();
+                events.add(new Event(
+                        event.id(), entry, event.ordinal(), Event.NO_TIME, false, event.type(), null, event.payload()));
+            }
+            for (int i = 0; i < 90; i++) {
+                fold(archive, ofBlock(events, i));
+            }
+            List<Integer> hit = random.ints(0, 25)
+                    .distinct()
+                    .limit(1 + random.nextInt(3))
+                    .boxed()
+                    .toList();
+            for (int at :
+                    hit.stream().map(block -> placeOf(ofBlock(events, block))).toList()) {
+                if (random.nextBoolean()) {
+                    ArchiveFiles.flip(ArchiveFiles.file(root, 0), at + 100);
+                } else {
+                    ArchiveFiles.zero(ArchiveFiles.file(root, 0), at - 36, 4);
+                }
+            }
+            // A kill, and the start cuts the file before its last block.
+            damage(ofBlock(events, 89));
+            List<StreamArchive> archives = new ArrayList<>();
+            CopiedPages copy =
+                    new CopiedPages(copied(archive, Position.ZERO, random), Sample.GENERATION, 0, archive.watermark());
+            archives.add(rebuilt(archive, Position.ZERO, root.resolve("again"), random));
+            List<Position> all = ids(events.subList(0, 89 * EACH));
+            for (int round = 0; round < 2; round++) {
+                archives.add(round == 0 ? archive : files.open(root));
+                for (int i = 0; i < 20; i++) {
+                    int low = Math.max(
+                            0,
+                            (hit.get(random.nextInt(hit.size())) + random.nextInt(-1, 3)) * EACH
+                                    + random.nextInt(EACH));
+                    int high = low + 1 + random.nextInt(20 * EACH);
+                    int count = 1 + random.nextInt(random.nextBoolean() ? 100 : 10_000);
+                    Position from = all.get(low);
+                    Position before = all.get(high);
+                    String what = "seed " + seed + ", round " + round + ", " + low + " to " + high + ", " + count;
+                    List<Position> range = all.subList(low, high);
+                    for (StreamArchive one : archives) {
+                        assertTellsAll(
+                                one.read(from.previous(), before.previous(), count, 1 << 30),
+                                range,
+                                false,
+                                count,
+                                what);
+                        assertTellsAll(
+                                one.readReverse(before, from, count, 1 << 30), range, true, count, what + " down");
+                    }
+                    assertTellsAll(
+                            copy.read(from.previous(), before.previous(), count, 1 << 30), range, false, count, what);
+                    assertTellsAll(copy.readReverse(before, from, count, 1 << 30), range, true, count, what + " down");
+                }
+                assertTrue(
+                        archives.get(archives.size() - 1).watermark().compareTo(all.get(all.size() - 1)) >= 0,
+                        "seed " + seed);
+                archives.clear();
+            }
+            close();
+            Trees.delete(root.resolve("again"));
+            Trees.delete(ArchiveFiles.folder(root));
+        }
     }
 
     @Test

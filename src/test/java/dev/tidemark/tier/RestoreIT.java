@@ -206,7 +206,8 @@ class RestoreIT {
         assertEquals(101, restored.get(0).lost());
         BackupCheck.Checked checked = check();
         assertEquals(events.size() - 1 + 100, checked.events());
-        assertEquals(2, checked.damage().size(), checked::toString);
+        // The two places, and the number of events.
+        assertEquals(3, checked.damage().size(), checked::toString);
         assertEquals(1, restored.get(0).damage().size());
 
         Files.delete(dir.resolve("backup").resolve(segments.get(0).name()));

@@ -256,6 +256,13 @@ public final class CheckRules {
             } catch (ArchiveException e) {
                 damaged(scan.number, "excerpt " + scan.number + " is damaged: " + e.getMessage());
             }
+        } else if (excerpt.marksHole()) {
+            damaged(
+                    scan.number,
+                    "excerpt " + scan.number + " stands for damage in the file that this one was copied from");
+            hasBlocks = true;
+            events = Math.max(events, excerpt.eventsBefore());
+            last = Position.max(last, excerpt.key());
         } else if (excerpt.isWaypoint()) {
             waypoint(scan.number, excerpt);
         } else if (excerpt.isMissing()) {

@@ -177,6 +177,16 @@ public final class Excerpt {
         return kind() == ExcerptCodec.WAYPOINT;
     }
 
+    /** True for a waypoint that stands for excerpts that couldn't be copied. */
+    public boolean marksHole() {
+        return isWaypoint() && has(ExcerptCodec.HOLE);
+    }
+
+    /** The highest position that an event before this excerpt can have. */
+    public Position before() {
+        return hasEvents() ? firstKey().previous() : key();
+    }
+
     public int stripe() {
         return intAt(bytes, ExcerptCodec.STRIPE_AT);
     }

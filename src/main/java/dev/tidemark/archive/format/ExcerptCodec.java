@@ -72,6 +72,8 @@ import org.jspecify.annotations.Nullable;
  *  ({@link StripeCount}), i64 each: archived before there were counts, events, lost ordinals, voided ones. With flag 2, CYCLE,
  *  the waypoint's own cycle follows, i64, so that a file tells its name. With flag 1, GENERATION, the last 8 bytes are the
  *  number of the stream's generation, i64, so that a file tells to which stream it belongs.
+ *  With flag 4, HOLE, the waypoint stands in a copy for excerpts that couldn't be read. Its key is the end of that gap, and its
+ *  totals lack their events.
  *
  *  kind 5, block: some events with rising ids, as a {@link Block} from byte 32 on. The key is the id of the last one, and the
  *  stripe that of the first. Its version is 2, so a reader that doesn't know blocks tells a gap.
@@ -102,6 +104,7 @@ public final class ExcerptCodec {
     static final int LOST = 1;
     static final int GENERATION = 1;
     static final int CYCLE = 1 << 1;
+    static final int HOLE = 1 << 2;
 
     public static final int CRC_AT = 4;
     public static final int LENGTH_AT = 8;
@@ -277,6 +280,15 @@ public final class ExcerptCodec {
      * @param generation number of the stream's generation
      */
     public void waypoint(long generation, ArchiveTotals totals) {
+        waypoint(generation, totals, 0, totals.last);
+    }
+
+    /** Writes a waypoint that stands for unreadable excerpts: readers get a gap up to {@code through}. */
+    public void hole(long generation, ArchiveTotals totals, Position through) {
+        waypoint(generation, totals, HOLE, through);
+    }
+
+    private void waypoint(long generation, ArchiveTotals totals, int flags, Position key) {
         Map<Integer, StripeCount> stripes = totals.stripes();
         begin(waypointBytes(stripes.size()));
         to.putLong(totals.events).putLong(totals.earlierBytes).putLong(totals.fileBefore);
@@ -289,7 +301,7 @@ public final class ExcerptCodec {
             to.putLong(count.lost()).putLong(count.voided());
         }
         to.putLong(totals.cycle).putLong(generation);
-        finish(WAYPOINT, GENERATION | CYCLE, 0, totals.last.ms(), totals.last.seq());
+        finish(WAYPOINT, GENERATION | CYCLE | flags, 0, key.ms(), key.seq());
     }
 
     /** Begins an excerpt of at most {@code room} bytes. */

@@ -50,6 +50,8 @@ public final class ExcerptReader {
     private int trusted = RollFiles.NONE;
 
     private long next = -1;
+    private long number;
+    private boolean passedHole;
     private long start;
     private long end;
 
@@ -63,6 +65,18 @@ public final class ExcerptReader {
     /** The excerpt that was read last. */
     public Excerpt excerpt() {
         return excerpt;
+    }
+
+    /** The number of that excerpt in its file. */
+    public long number() {
+        return number;
+    }
+
+    /** True if {@link #find} has passed over something unreadable since the last call. */
+    public boolean takeHole() {
+        boolean passed = passedHole;
+        passedHole = false;
+        return passed;
     }
 
     /** The place in its file where that excerpt begins. */
@@ -89,6 +103,19 @@ public final class ExcerptReader {
     /** Reads an excerpt as {@link #read} does, but also from another stream's file. */
     Found readAny(int cycle, long number) {
         long index = queue.rollCycle().toIndex(cycle, number);
+        boolean moves = tailer != null && next != index;
+        Found found = tryRead(cycle, index);
+        if (found == Found.NOTHING && moves) {
+            // A used tailer walks to a near place from where it was, maybe into damage. A new one takes the file's
+            // index.
+            close();
+            found = tryRead(cycle, index);
+        }
+        this.number = number;
+        return found;
+    }
+
+    private Found tryRead(int cycle, long index) {
         try {
             return read(index);
         } catch (Throwable t) {
@@ -157,24 +184,18 @@ public final class ExcerptReader {
         // way.
         int fine = RollFileHeader.SPACING_OF_BLOCKS;
         for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
-            if (isReachable(cycle, near)) {
+            if (read(cycle, near) == Found.EXCERPT) {
                 return near;
             }
         }
         for (int i = 0; i < JUMPS_MAX && at < count; i++) {
-            if (isReachable(cycle, at)) {
+            if (read(cycle, at) == Found.EXCERPT) {
                 return at;
             }
             at += step;
             step = i < 16 ? step : step * 2;
         }
         return -1;
-    }
-
-    /** Reads by way of the index. A used tailer would walk to a near place from where it was, and so into the damage. */
-    private boolean isReachable(int cycle, long number) {
-        close();
-        return read(cycle, number) == Found.EXCERPT;
     }
 
     /**
@@ -189,11 +210,10 @@ public final class ExcerptReader {
             long low = (high - 1) / group * group;
             int[] spans = new int[(int) (high - low)];
             Arrays.fill(spans, 1);
-            Found found = Found.EXCERPT;
-            for (int i = 0; i < spans.length && found != Found.NOTHING; i++) {
-                found = read(cycle, low + i);
-                spans[i] = found == Found.EXCERPT ? excerpt.span() : 1;
-            }
+            var unused = find(cycle, low, high, found -> {
+                spans[(int) (number - low)] = found.span();
+                return false;
+            });
             for (int i = spans.length - 1; i >= 0; i--) {
                 left -= spans[i];
                 if (left < 0) {
@@ -217,6 +237,7 @@ public final class ExcerptReader {
             if (found == Found.EXCERPT && wanted.test(excerpt)) {
                 return true;
             }
+            passedHole |= found != Found.EXCERPT;
             at = found == Found.NOTHING ? jump(cycle, at, count) : at + 1;
         }
         return false;

@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
@@ -96,25 +97,25 @@ final class ArchiveRead {
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
         ExcerptAddress behind = new ArchiveSearch(lease).firstAbove(before.previous());
-        // The excerpt there may be a block that begins before the position.
-        boolean straddles = behind.index() < lease.count(lease.fileOf(behind.cycle()))
-                && reader.read(behind.cycle(), behind.index()) == Found.EXCERPT
+        // The next events may be a block that begins before the position.
+        long count = lease.count(lease.fileOf(behind.cycle()));
+        boolean straddles = reader.find(behind.cycle(), behind.index(), count, Excerpt::hasEvents)
                 && reader.excerpt().firstKey().isBefore(before);
-        long high = behind.index() + (straddles ? 1 : 0);
+        long high = straddles ? reader.number() + 1 : behind.index();
         int group = RollFileHeader.SPACING_OF_BLOCKS;
         for (int file = lease.fileOf(behind.cycle()); file >= 0; file--) {
             for (long low; high > 0; high = low) {
                 low = (high - 1) / group * group;
                 group = RollFileHeader.SPACING;
-                Found found = Found.EXCERPT;
-                for (long i = low; i < high && found != Found.NOTHING; i++) {
-                    found = reader.read(lease.cycle(file), i);
+                for (long i = low; i >= 0 && i < high; ) {
+                    Found found = reader.read(lease.cycle(file), i);
                     if (found == Found.EXCERPT) {
                         start.add(reader.excerpt());
                         group = reader.excerpt().block() == null ? group : RollFileHeader.SPACING_OF_BLOCKS;
                     } else {
                         start.addHole();
                     }
+                    i = found == Found.NOTHING ? reader.jump(lease.cycle(file), i, high) : i + 1;
                 }
                 if (start.takeGroup()) {
                     return;

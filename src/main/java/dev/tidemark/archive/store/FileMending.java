@@ -52,8 +52,7 @@ final class FileMending {
             Found found = from.read(end.cycle, at);
             if (found == Found.EXCERPT) {
                 Excerpt next = from.excerpt();
-                boolean isFilled = totals.count == at
-                        || fill(next.hasEvents() ? next.firstKey().previous() : next.key(), at, to);
+                boolean isFilled = totals.count == at || fill(next.before(), at, to);
                 if (!isFilled
                         || (at > 0 && next.isWaypoint() && !next.stripesBefore().equals(totals.stripes()))) {
                     return false;

@@ -3,6 +3,8 @@ package dev.tidemark.archive.store;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
@@ -14,7 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.function.LongPredicate;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /** Writes the good prefix of a roll file, or the mended file, into a new one that takes its place. */
 final class FileRewrite {
@@ -42,12 +45,17 @@ final class FileRewrite {
      * @param isDamaged true to keep the old file beside the new one; otherwise that is only done if it has holes
      */
     void keep(ExcerptReader from, ArchiveTotals to, boolean isDamaged) throws IOException {
-        var unused = rewrite(to, copy -> copy(from, to, copy), copied -> isDamaged || copied < to.count);
+        AtomicBoolean hasHoles = new AtomicBoolean();
+        Content readable = copy -> {
+            hasHoles.set(copy(from, to, copy));
+            return true;
+        };
+        var unused = rewrite(to, readable, () -> isDamaged || hasHoles.get());
     }
 
     /** Writes the file with the end {@code to} anew, as {@link FileMending} copies it. False if nothing was changed. */
     boolean mend(FileMending mending, ArchiveTotals to) throws IOException {
-        return rewrite(to, mending::run, copied -> false);
+        return rewrite(to, mending::run, () -> false);
     }
 
     private interface Content {
@@ -55,8 +63,8 @@ final class FileRewrite {
         boolean writeTo(FileMending.Copy copy) throws IOException;
     }
 
-    /** @param keepsOld tells by the number of excerpts in the new file whether the old one stays beside it */
-    private boolean rewrite(ArchiveTotals to, Content content, LongPredicate keepsOld) throws IOException {
+    /** @param keepsOld tells afterwards whether the old file stays beside the new one */
+    private boolean rewrite(ArchiveTotals to, Content content, BooleanSupplier keepsOld) throws IOException {
         Path old = folder.file(to.cycle);
         Path directory = folder.path().resolve(DIRECTORY);
         Disk.deleteTree(directory);
@@ -79,7 +87,7 @@ final class FileRewrite {
         }
         if (isUseful) {
             disk.force(aside.file(to.cycle));
-            if (keepsOld.test(file.copied.count)) {
+            if (keepsOld.getAsBoolean()) {
                 keepOld(old, folder.freeName(old, ArchiveFolder.DAMAGED));
             }
             Files.move(aside.file(to.cycle), old, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -97,15 +105,32 @@ final class FileRewrite {
         }
     }
 
-    private static boolean copy(ExcerptReader from, ArchiveTotals end, FileMending.Copy to) throws IOException {
+    /** Copies the readable excerpts, and marks the holes between them. True if there was one. */
+    private boolean copy(ExcerptReader from, ArchiveTotals end, FileMending.Copy to) throws IOException {
+        ExcerptCodec codec = new ExcerptCodec();
+        ArchiveTotals totals = new ArchiveTotals();
+        totals.cycle = end.cycle;
+        boolean hole = false;
+        long read = 0;
         for (long at = 0; at >= 0 && at < end.count; ) {
             Found found = from.read(end.cycle, at);
             at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;
-            if (found == Found.EXCERPT) {
-                to.write(from.excerpt().bytes(), from.excerpt().length());
+            Excerpt excerpt = from.excerpt();
+            if (found != Found.EXCERPT) {
+                hole = read > 0;
+                continue;
             }
+            if (hole && !excerpt.isWaypoint() && excerpt.before().isAfter(totals.last)) {
+                codec.hole(folder.generation(), totals, excerpt.before());
+                to.write(codec.bytes(), codec.length());
+                hole = false;
+            }
+            hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
+            to.write(excerpt.bytes(), excerpt.length());
+            totals.read(excerpt, 0);
+            read++;
         }
-        return true;
+        return read < end.count;
     }
 
     private static final class NewFile implements FileMending.Copy {

@@ -57,6 +57,8 @@ public final class PageStart {
             group.add(new Candidate(excerpt.key(), 0, excerpt.block()));
         } else if (excerpt.hasEvents()) {
             group.add(new Candidate(excerpt.key(), excerpt.weight(), null));
+        } else if (excerpt.marksHole()) {
+            group.add(new Candidate(excerpt.key(), 0, null));
         } else if (excerpt.isLost()) {
             group.add(new Candidate(Position.max(excerpt.missingThrough(), excerpt.key()), 0, null));
         }

@@ -150,6 +150,20 @@ final class SliceWriter {
         appended.missing(stripe, ordinals, lost);
     }
 
+    /** Marks a hole, see {@link StreamArchive#appendHole}. */
+    void hole(Position through) throws IOException {
+        prepare(
+                cycleFor(appended.last.equals(Position.ZERO) ? through : appended.last),
+                1,
+                ExcerptCodec.waypointBytes(appended.stripes().size()));
+        try (ReaderLease lease = files.lease()) {
+            lease.queue().codec().hole(folder.generation(), appended, through);
+            write(lease.queue());
+        }
+        appended.last = through;
+        appended.sinceWaypoint = 0;
+    }
+
     /** Appends a checkpoint, see {@link ArchiveAppender#appendProducers}. */
     void producers(Map<Integer, List<StoredRequest>> requests) throws IOException {
         List<ProducerCheckpoint.Part> parts = ProducerCheckpoint.parts(requests);

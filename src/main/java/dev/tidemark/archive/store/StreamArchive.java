@@ -355,6 +355,11 @@ public final class StreamArchive implements ArchiveAppender {
         change(() -> writer.producers(requests));
     }
 
+    /** Notes that a copy lacks events up to a position, without knowing their ordinals. An event must follow before the next publication. */
+    public void appendHole(Position through) {
+        change(() -> writer.hole(through));
+    }
+
     private interface Change {
         void run() throws IOException;
     }
