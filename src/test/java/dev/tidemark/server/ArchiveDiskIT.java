@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -205,13 +207,16 @@ class ArchiveDiskIT {
                 api.put(STREAM, "{\"live_max_events\":" + KEEP + ",\"chunk_duration\":\"100ms\"}")
                         .status());
         Path ballast = disk.fill(100L << 20);
-        String filling = "x".repeat(20_000);
+        Random random = new Random(1);
+        byte[] noise = new byte[15_000];
         int appended = 0;
         List<String> all = new ArrayList<>();
         while (!check(api, "fold").getString("status").equals("failing")) {
             List<String> lines = new ArrayList<>();
             for (int i = 0; i < 50; i++) {
-                lines.add("{\"n\":" + appended++ + ",\"x\":\"" + filling + "\"}");
+                random.nextBytes(noise);
+                lines.add("{\"n\":" + appended++ + ",\"x\":\""
+                        + Base64.getEncoder().encodeToString(noise) + "\"}");
             }
             append(api, lines);
             all.addAll(lines);

@@ -74,7 +74,8 @@ class ArchiveFilesIT {
     }
 
     private void start() {
-        server = ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms"));
+        server =
+                ServerProcess.start(data, Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms", "TIDEMARK_ARCHIVE_BLOCKS", "false"));
     }
 
     private void stop() {

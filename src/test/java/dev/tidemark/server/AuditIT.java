@@ -144,7 +144,7 @@ class AuditIT {
 
     @Test
     void aLossThatOthersCausedIsNoMismatchOnceItIsAnnounced() {
-        start(LAZY);
+        start(Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off"));
         append(1, 10);
         server.kill();
         try (PlainRedis redis = PlainRedis.ofChild(dir.resolve("data"))) {

@@ -127,7 +127,8 @@ class ForeignHandsIT {
 
     @Test
     void anIdAheadOfOursIsRemovedAndOursGoOnAtTheirTime() {
-        start();
+        server = ServerProcess.start(
+                dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off"));
         for (Ahead ahead : Ahead.values()) {
             append(ahead.name(), 1, 300);
         }

@@ -77,7 +77,17 @@ class MainJobIT {
         assertEquals(0, seam.getInteger("over_retained"), seam.encode());
         try (PlainRedis redis = SERVER.redis()) {
             String key = "tidemark:{flights#0/" + seam.getString("generation") + "}:live";
-            assertEquals(String.valueOf(WINDOW), redis.text("XLEN", key));
+            // The oldest entry has the first event of the window. If that is a pack, it stays whole.
+            String ordinals = """
+                    local fields, found = redis.call('XRANGE', KEYS[1], '-', '+', 'COUNT', 1)[1][2], {c = 1}
+                    for f = 1, #fields, 2 do found[fields[f]] = fields[f + 1] end
+                    return {tostring(found.n - found.c + 1), found.n}
+                    """;
+            List<String> oldest = redis.texts("EVAL", ordinals, "1", key);
+            int first = lines.size() - WINDOW + 1;
+            assertTrue(
+                    Integer.parseInt(oldest.get(0)) <= first && first <= Integer.parseInt(oldest.get(1)),
+                    oldest::toString);
         }
     }
 

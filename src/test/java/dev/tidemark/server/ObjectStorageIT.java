@@ -135,6 +135,7 @@ class ObjectStorageIT {
                 "TIDEMARK_TIER_URL", "file://" + tier,
                 "TIDEMARK_TIER_MAX_LAG", "1s",
                 "TIDEMARK_TIER_REQUIRED", "true",
+                "TIDEMARK_ARCHIVE_BLOCKS", "false",
                 "TIDEMARK_STREAMS_DEFAULTS_ROLL", "hourly",
                 "TIDEMARK_TEST_CLOCK_OFFSET", "-3h"));
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {

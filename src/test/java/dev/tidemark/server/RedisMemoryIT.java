@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-5")
 class RedisMemoryIT {
     private static final Map<String, String> TIGHT =
-            Map.of("TIDEMARK_REDIS_MAXMEMORY", "16MiB", "TIDEMARK_FOLD_MAX_LAG", "1h");
+            Map.of("TIDEMARK_REDIS_MAXMEMORY", "16MiB", "TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off");
     private static final int STREAMS = 3;
     private static final int EVENT_BYTES = 10_000;
     private static final int BATCH = 20;

@@ -42,7 +42,9 @@ class VerifyIT {
 
     @BeforeEach
     void start() {
-        server = ServerProcess.start(dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h"));
+        // The cases damage single events. BlocksIT checks archives with blocks.
+        server = ServerProcess.start(
+                dir.resolve("data"), Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_ARCHIVE_BLOCKS", "false"));
     }
 
     @AfterEach

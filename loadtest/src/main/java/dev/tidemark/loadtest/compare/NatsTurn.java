@@ -119,7 +119,8 @@ final class NatsTurn implements Turn {
 
     /** Publishes with an inbox for the acknowledgements, as JetStream's clients do. Each connection begins with another batch. */
     private static ClosedLoop.Talk talk(Job job, int number, Ring<List<String>> batches) {
-        String inbox = "_INBOX.compare." + number;
+        // Late acknowledgements of an earlier load must not reach this one.
+        String inbox = "_INBOX." + Long.toString(System.nanoTime(), 36) + "." + number;
         String greeting = "CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + inbox + " 1\r\n";
         List<byte[]> requests = new ArrayList<>();
         for (List<String> batch : batches.all()) {

@@ -1,0 +1,24 @@
+// The parts of Node that fetch.mjs uses.
+declare module "node:child_process" {
+  export function execFileSync(
+    program: string,
+    words: string[],
+    options: { cwd: string; encoding: "utf8"; maxBuffer: number },
+  ): string
+}
+declare module "node:fs" {
+  export function mkdirSync(path: string, options: { recursive: boolean }): void
+  export function mkdtempSync(prefix: string): string
+  export function rmSync(path: string, options: { recursive: boolean }): void
+  export function writeFileSync(path: string, text: string): void
+}
+declare module "node:os" {
+  export function tmpdir(): string
+}
+declare module "node:path" {
+  export function join(...parts: string[]): string
+}
+declare module "node:process" {
+  export const argv: string[]
+  export function exit(code: number): never
+}
