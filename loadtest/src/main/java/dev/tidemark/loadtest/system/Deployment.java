@@ -67,7 +67,7 @@ public final class Deployment implements AutoCloseable {
                         "TIDEMARK_CLUSTER_SECRET",
                         UUID.randomUUID().toString()));
         return cluster.started(number -> {
-            int nodePort = ServerProcess.lowFreePort();
+            int nodePort = ServerProcess.freePort();
             Tidemark node = Tidemark.start(common.with(Map.of(
                     "TIDEMARK_CLUSTER_NODE", "node-" + number, "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + nodePort)));
             cluster.servers.add(node);

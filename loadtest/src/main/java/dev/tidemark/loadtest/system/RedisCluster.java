@@ -40,7 +40,7 @@ public final class RedisCluster implements AutoCloseable {
     }
 
     private void add(Tidemark.Start start, String fsync) throws IOException, InterruptedException {
-        String bus = String.valueOf(ServerProcess.lowFreePort());
+        String bus = String.valueOf(ServerProcess.freePort());
         RedisServer added = RedisServer.start(
                 start.jar(),
                 start.parent(),

@@ -26,6 +26,7 @@ public final class ServerProcess implements AutoCloseable {
     private static final long POLL_MS = 5;
     private static final int LOG_LINES = 30;
     private static final String LOG = "server.log";
+    private static final Set<Integer> GIVEN = ConcurrentHashMap.newKeySet();
     private static final int PORTS_FROM = 10_000;
     private static final int PORTS_TO = 32_000;
 
@@ -71,16 +72,10 @@ public final class ServerProcess implements AutoCloseable {
         return directory;
     }
 
-    public static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
-
     /** A free port below those that the system gives to connections, so that it stays free for a while. */
-    static int lowFreePort() {
+    public static int freePort() {
         int port = ThreadLocalRandom.current().nextInt(PORTS_FROM, PORTS_TO);
-        return isFree(port) ? port : lowFreePort();
+        return GIVEN.add(port) && isFree(port) ? port : freePort();
     }
 
     private static boolean isFree(int port) {
