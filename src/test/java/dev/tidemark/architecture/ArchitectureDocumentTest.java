@@ -98,7 +98,7 @@ class ArchitectureDocumentTest {
                 assertTrue(Files.readString(file).contains(tag), name + " hasn't got " + tag);
             }
         }
-        assertEquals(17, row);
+        assertEquals(18, row);
     }
 
     @Test

@@ -36,6 +36,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -309,6 +310,7 @@ class BlocksIT {
     }
 
     @Test
+    @Tag("failure-18")
     void aDamagedBlockIsAGapWithItsExactBoundsAlsoAfterAKill() {
         StreamArchive archive = files.open(root);
         List<Event> events = folded(archive, 100);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -89,6 +90,7 @@ class PacksIT {
     }
 
     @Test
+    @Tag("failure-18")
     void aDamagedBlockIsFoldedAgainIfRedisHasItAndIsAnExactGapOtherwise() throws IOException {
         Map<String, String> settings = Map.of("TIDEMARK_FOLD_MAX_LAG", "300ms");
         List<String> ids;
