@@ -161,7 +161,10 @@ limits:
   streams_per_minute: none
   # Subscriptions of one client at the same time. A client is a token, or an address where there are no tokens. 1 to 10000000.
   subscriptions: 10000
-  # Bytes of requests and answers that one client may cause in a second; short bursts may be larger. none, or 1KiB to 1TiB.
+  # Different filters among the subscribers of one stream. Each one looks at every event. 1 to 100000.
+  filters: 256
+  # Bytes of requests and answers that one client may cause in a second; short bursts may be larger. Events that a filter leaves out of
+  # a read count too. none, or 1KiB to 1TiB.
   bytes_per_second: none
 
 # A tail, or a page of a JSON read, ends here and says so. At least 4/3 of limits.event_bytes, at most 1GiB.

@@ -43,6 +43,11 @@ channels:
               type: string
               enum: [live, sealed]
               default: live
+            filter:
+              description: A condition on the payload, as in `/openapi.yaml`. `tail` then counts matches, and the cursors of `caught_up` and `heartbeat` tell how far the server has looked.
+              type: string
+              minLength: 1
+              maxLength: 1024
             batch:
               description: True to get several events in a message (`events`).
               type: boolean
@@ -117,6 +122,15 @@ components:
           stream: {type: string}
           generation: {type: string}
           session: {type: string}
+          complete:
+            description: Only with `filter` and `tail`. False if the search for the newest matches has stopped early, or has met a gap.
+            type: boolean
+          next:
+            description: Only with `filter` and `tail`. If the search has stopped early, the cursor to read on from with `order=desc&before=`; otherwise null.
+            type: [string, 'null']
+          searched:
+            description: Only with `filter` and `tail`. The number of `events` that the search has looked at, and the time `at` which it has stopped early.
+            type: object
           cursor: {$ref: '#/components/schemas/Cursor'}
           seam: {$ref: '#/components/schemas/Seam'}
     event:

@@ -330,6 +330,7 @@ paths:
           in: query
           schema: {type: string, enum: [asc, desc], default: asc}
         - $ref: '#/components/parameters/view'
+        - $ref: '#/components/parameters/filter'
         - name: on_gap
           in: query
           description: What to do if events behind `after` were removed. `continue` begins at the earliest one and lists the gap.
@@ -369,6 +370,7 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Gone'}
+        '429': {$ref: '#/components/responses/TooMany'}
         '416':
           description: The position is ahead of the stream; `cursor` is the last one.
           content:
@@ -428,6 +430,7 @@ paths:
           description: Number of events. If there are fewer, the answer has all of them.
           schema: {type: integer, minimum: 0, maximum: 10000, default: 10}
         - $ref: '#/components/parameters/view'
+        - $ref: '#/components/parameters/filter'
         - $ref: '#/components/parameters/control'
         - name: member
           in: query
@@ -781,6 +784,12 @@ components:
         Name of the stream: 1 to 200 bytes of UTF-8 in Unicode NFC, without control characters, except `.` and `..`. A `/` in the
         name is written `%2F`.
       schema: {type: string, minLength: 1, maxLength: 200}
+    filter:
+      name: filter
+      in: query
+      description: A condition on the payload, such as `@.level == "error" && @.ms > 500`, in a part of JSONPath (RFC 9535). Only events that match are given and counted. Cursors tell how far the server has looked.
+      schema: {type: string, minLength: 1, maxLength: 1024}
+
     view:
       name: view
       in: query
@@ -980,6 +989,12 @@ components:
           properties:
             type: {const: end}
             cursor: {$ref: '#/components/schemas/Cursor'}
+            next: {$ref: '#/components/schemas/SearchStop'}
+            searched: {$ref: '#/components/schemas/Searched'}
+            gaps:
+              description: Only in a tail with a filter.
+              type: array
+              items: {$ref: '#/components/schemas/Gap'}
             missing_members: {$ref: '#/components/schemas/MissingMembers'}
             complete:
               description: True if each event of the range that was acknowledged before the request was given, or lies in a gap. An answer that ends at its `limit` has covered the range up to its cursor.
@@ -988,10 +1003,36 @@ components:
               description: A sentence for people, if `from` or `to` is probably not the time that was meant.
               type: string
         - type: object
+          description: A read with a filter has found nothing for 5 s.
+          required: [type, cursor, searched]
+          properties:
+            type: {const: heartbeat}
+            cursor: {$ref: '#/components/schemas/Cursor'}
+            searched: {$ref: '#/components/schemas/Searched'}
+        - type: object
           description: The answer broke off.
           required: [type, problem, title, status, detail, retryable]
           properties:
             type: {const: error}
+
+    Searched:
+      description: How far a request with a filter has looked.
+      type: object
+      required: [events]
+      additionalProperties: false
+      properties:
+        events:
+          description: Number of events that were looked at.
+          type: integer
+          minimum: 0
+        at:
+          description: Time of the place at which the search stands, in Unix milliseconds, if that place has one.
+          type: integer
+
+    SearchStop:
+      description: Only in a tail with a filter. If the search has stopped early, the cursor to go on from with `order=desc&before=`; otherwise null.
+      type: [string, 'null']
+      pattern: '^[123][0-9A-Za-z]{22,}$'
 
     Tail:
       type: object
@@ -1006,6 +1047,12 @@ components:
           description: True if these are exactly the newest events that were asked for.
           type: boolean
         missing_members: {$ref: '#/components/schemas/MissingMembers'}
+        next: {$ref: '#/components/schemas/SearchStop'}
+        searched: {$ref: '#/components/schemas/Searched'}
+        gaps:
+          description: Only with a filter. The gaps that the search has met, oldest first.
+          type: array
+          items: {$ref: '#/components/schemas/Gap'}
         behind:
           description: Number of entries that Redis has and that an adopted stream lacks as yet. Only there while it catches up.
           type: integer
@@ -1021,8 +1068,9 @@ components:
         events:
           type: array
           items: {$ref: '#/components/schemas/Event'}
+        searched: {$ref: '#/components/schemas/Searched'}
         next:
-          description: The cursor to go on from; null only if the end of the range was reached.
+          description: The cursor to go on from; null only if the end of the range was reached. With a filter, a page may be empty and still have one.
           type: [string, 'null']
           pattern: '^[123][0-9A-Za-z]{22,}$'
         complete:
@@ -1420,6 +1468,9 @@ components:
           description: The line of the body that is wrong, from 1.
           type: integer
         column: {type: integer}
+        position:
+          description: The character of a filter that is wrong, from 1.
+          type: integer
         hint:
           description: The way out, if the body seems to have another format. `detail` ends with the same words.
           type: string

@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.util.List;
@@ -82,6 +83,20 @@ public interface ArchiveReader {
      * @throws ArchiveException as {@link #read}
      */
     ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax);
+
+    /**
+     * Like {@link #read(Position, Position, int, int)}, but may leave out events that don't pass the sieve, and counts them there. They also
+     * count for {@code bytesMax}. The oldest and the newest event of the page's range stay.
+     */
+    default ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return read(after, through, eventsMax, bytesMax);
+    }
+
+    /** The same in reverse. */
+    default ArchivePage readReverse(
+            Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return readReverse(before, from, eventsMax, bytesMax);
+    }
 
     /** A check of everything up to the present W. Doesn't disturb appends and reads. Opens the archive. */
     ArchiveCheck check();

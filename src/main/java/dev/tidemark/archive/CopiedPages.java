@@ -5,6 +5,7 @@ import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.store.ForwardPage;
 import dev.tidemark.archive.store.PageStart;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -107,9 +108,10 @@ public final class CopiedPages {
     }
 
     /** Reads forward, see {@link ArchiveReader#read}. */
-    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         ChunkBuilder events = new ChunkBuilder(generation, stripe);
-        ForwardPage page = new ForwardPage(events, after, Position.min(through, end), eventsMax, bytesMax, this::loss);
+        ForwardPage page =
+                new ForwardPage(events, after, Position.min(through, end), eventsMax, bytesMax, this::loss, sieve);
         CopiedBlocks.Place place = blocks.placeAfter(after);
         boolean begun = false;
         while (place != null && !page.isDone()) {
@@ -137,7 +139,7 @@ public final class CopiedPages {
     }
 
     /** Reads in reverse, see {@link ArchiveReader#readReverse}. */
-    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position top = Position.min(before, end.next());
         PageStart start = new PageStart(top, from, eventsMax, bytesMax);
         CopiedBlocks.Place place = blocks.placeAfter(top.previous().previous());
@@ -157,7 +159,7 @@ public final class CopiedPages {
             found = start.takeGroup();
             place = blocks.previous(place);
         }
-        ArchivePage page = read(start.first().previous(), top.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE);
+        ArchivePage page = read(start.first().previous(), top.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());
     }
 }

@@ -4,6 +4,7 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Position;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -155,6 +156,11 @@ public final class BlockRows {
     public Event event(int i) {
         byte[] payload = Arrays.copyOfRange(body, starts[i], starts[i + 1]);
         return new Event(id(i), entry(i), ordinal(i), time(i), late(i), type(i), extras(i), payload);
+    }
+
+    /** True if an event matches the sieve's filter. */
+    public boolean passes(Sieve sieve, int i) {
+        return sieve.passes(type(i), body, starts[i], payloadLength(i));
     }
 
     /** Adds an event to a chunk. */

@@ -17,6 +17,9 @@ public final class ClientLimits {
     /** Number of clients at which those are forgotten that owe nothing. */
     private static final int CLIENTS_MAX = 10_000;
 
+    /** The one limit that all clients of a stream share. */
+    public final FilterLimit filters;
+
     private final int subscriptionsMax;
     private final long bytesPerSecond;
     private final Clock clock;
@@ -26,6 +29,11 @@ public final class ClientLimits {
 
     /** @param bytesPerSecond bytes of requests and answers; {@link #NONE} for no limit */
     public ClientLimits(int subscriptionsMax, long bytesPerSecond, Clock clock) {
+        this(subscriptionsMax, bytesPerSecond, new FilterLimit(FilterLimit.DEFAULT), clock);
+    }
+
+    public ClientLimits(int subscriptionsMax, long bytesPerSecond, FilterLimit filters, Clock clock) {
+        this.filters = filters;
         this.subscriptionsMax = subscriptionsMax;
         this.bytesPerSecond = bytesPerSecond;
         this.clock = clock;

@@ -21,6 +21,10 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
     public static final int TAIL_MAX = 10_000;
     public static final int READ_DEFAULT = 1_000;
     public static final int READ_JSON_MAX = 10_000;
+    public static final int FILTER_BYTES_MAX = 1_024;
+    public static final int FILTER_CONDITIONS_MAX = 32;
+    /** Most levels of a filter's brackets, and of each of its paths. */
+    public static final int FILTER_DEPTH_MAX = 8;
     /** Greatest event that the archive can hold: an excerpt takes at most a quarter of a block, header included. */
     public static final int EVENT_BYTES_CEILING = (16 << 20) - (64 << 10);
 

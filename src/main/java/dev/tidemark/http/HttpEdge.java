@@ -18,6 +18,7 @@ import dev.tidemark.http.forward.Front;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.search.SearchFigures;
 import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpRequestDecoder;
@@ -58,6 +59,7 @@ public final class HttpEdge extends VerticleBase {
     public final AccessControl access;
     public final ClientLimits limits;
     public final HttpFigures figures = new HttpFigures();
+    public final SearchFigures searchFigures = new SearchFigures();
     public final Compressor compressor = new Compressor();
     public final AnswerBuffer answers = new AnswerBuffer();
 

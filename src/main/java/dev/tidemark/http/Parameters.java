@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.time.TimeText;
 import dev.tidemark.http.exchange.RequestTarget;
@@ -119,6 +120,12 @@ public final class Parameters {
             throw wrong(name, String.join(" or ", allowed));
         }
         return value;
+    }
+
+    /** The filter; null if there is none. */
+    public @Nullable Filter filter() {
+        String text = text("filter");
+        return text == null ? null : Filter.parse(text);
     }
 
     public View view() {

@@ -3,21 +3,26 @@ package dev.tidemark.http;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.http.follow.FollowRoutes;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.http.json.ReadAnswer;
+import dev.tidemark.http.json.SearchJson;
 import dev.tidemark.http.json.TailPieces;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import dev.tidemark.search.FoundTail;
+import dev.tidemark.search.Search;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
@@ -30,9 +35,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Routes for events: the newest ones, a range, the exact bytes of one event. */
 final class ReadRoutes {
-    private static final List<String> TAIL_PARAMETERS = List.of("n", "view", "control", "member", "keys", "between");
+    private static final List<String> TAIL_PARAMETERS =
+            List.of("n", "view", "control", "member", "keys", "between", "filter");
     private static final List<String> RANGE_PARAMETERS =
-            List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member");
+            List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member", "filter");
     /** Largest tail that is written whole, so that its events can go. */
     private static final int WHOLE_BYTES_MAX = 256 << 10;
     /** Room for what stands around the events of a tail. */
@@ -60,21 +66,40 @@ final class ReadRoutes {
         View view = parameters.view();
         boolean control = parameters.flag("control", true);
         boolean lines = Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT)) == Accept.NDJSON;
+        Filter filter = parameters.filter();
         if (isPhase(exchange, name, parameters, n)) {
             return;
         }
         Reads reads = backend.of(name, parameters).reads();
-        exchange.on(reads.tail(name, n, view, limits.pageBytesMax()), tail -> {
-            long bytes = EventWriter.arrayBytes(tail.events());
-            Seam known = tail.seam();
-            if (lines) {
-                exchange.inTurn(bytes, () -> tailLines(exchange, tail, bytes, control));
-            } else {
-                exchange.on(
-                        known == null ? reads.seam(name) : Future.succeededFuture(known),
-                        seam -> exchange.inTurn(bytes, () -> tail(exchange, tail, bytes, seam)));
-            }
-        });
+        if (filter == null) {
+            exchange.on(
+                    reads.tail(name, n, view, limits.pageBytesMax()),
+                    tail -> tail(exchange, reads, tail, null, lines, control));
+        } else {
+            Search search = Searcher.search(exchange, reads, name, filter, () -> !exchange.answered());
+            exchange.on(
+                    search.tail(n, view, limits.pageBytesMax()),
+                    found -> tail(exchange, reads, found.tail(), found, lines, control));
+        }
+    }
+
+    /** @param found null without a filter */
+    private static void tail(
+            Exchange exchange,
+            Reads reads,
+            TailAnswer tail,
+            @Nullable FoundTail found,
+            boolean lines,
+            boolean control) {
+        long bytes = EventWriter.arrayBytes(tail.events());
+        Seam known = tail.seam();
+        if (lines) {
+            exchange.inTurn(bytes, () -> tailLines(exchange, tail, found, bytes, control));
+        } else {
+            exchange.on(
+                    known == null ? reads.seam(tail.stream().name()) : Future.succeededFuture(known),
+                    seam -> exchange.inTurn(bytes, () -> tail(exchange, tail, found, bytes, seam)));
+        }
     }
 
     /** Answers a client that reads the tail of a spread stream itself; false for other requests. */
@@ -88,6 +113,12 @@ final class ReadRoutes {
                     keys ? "keys" : "between",
                     "'keys' and 'between' are for the live view, and 'between' goes without 'keys' and 'member'");
         }
+        if (parameters.text("filter") != null) {
+            if (keys || between != null) {
+                throw Problem.badParameter("filter", "'filter' goes without 'keys' and 'between'");
+            }
+            return false;
+        }
         if (keys) {
             members.keys(exchange, name, parameters, n);
         } else if (between != null) {
@@ -100,21 +131,24 @@ final class ReadRoutes {
         return true;
     }
 
-    private static void tail(Exchange exchange, TailAnswer tail, long bytes, Seam seam) {
+    private static void tail(Exchange exchange, TailAnswer tail, @Nullable FoundTail found, long bytes, Seam seam) {
         boolean whole = bytes <= WHOLE_BYTES_MAX;
         JsonOut json = whole ? exchange.buffer(bytes + FRAME_BYTES) : new JsonOut(FRAME_BYTES);
         json.ascii("{\"stream\":").string(tail.stream().name().value()).ascii(",\"events\":[");
         if (whole) {
             EventWriter.array(tail.events(), json);
-            exchange.last(Accept.JSON, tailEnd(tail, seam, json));
+            exchange.last(Accept.JSON, tailEnd(tail, found, seam, json));
         } else {
-            JsonOut end = tailEnd(tail, seam, new JsonOut(FRAME_BYTES));
+            JsonOut end = tailEnd(tail, found, seam, new JsonOut(FRAME_BYTES));
             new TailPieces(exchange, tail.events(), Accept.JSON, end).start(json, bytes - 1);
         }
     }
 
-    private static JsonOut tailEnd(TailAnswer tail, Seam seam, JsonOut json) {
+    private static JsonOut tailEnd(TailAnswer tail, @Nullable FoundTail found, Seam seam, JsonOut json) {
         json.ascii("],\"complete\":").bool(tail.complete()).missingMembers(seam);
+        if (found != null) {
+            SearchJson.tail(found, json);
+        }
         if (tail.behind() > 0) {
             json.ascii(",\"behind\":").number(tail.behind());
         }
@@ -122,10 +156,14 @@ final class ReadRoutes {
         return json.ascii("\",\"seam\":").seam(seam).ascii("}\n");
     }
 
-    private static void tailLines(Exchange exchange, TailAnswer tail, long bytes, boolean control) {
+    private static void tailLines(
+            Exchange exchange, TailAnswer tail, @Nullable FoundTail found, long bytes, boolean control) {
         JsonOut end = new JsonOut(control ? 128 : 0);
         if (control) {
             ReadAnswer.endFields(tail.cursor(), tail.complete(), end);
+            if (found != null) {
+                SearchJson.tail(found, end);
+            }
             if (tail.seam() != null) {
                 end.missingMembers(tail.seam());
             }
@@ -164,7 +202,7 @@ final class ReadRoutes {
                         form,
                         control,
                         limits.pageBytesMax())
-                .start(parameters.doubtedTime("from", "to"));
+                .start(parameters.filter(), parameters.doubtedTime("from", "to"));
     }
 
     // ---- one event

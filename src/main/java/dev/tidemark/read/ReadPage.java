@@ -1,6 +1,7 @@
 package dev.tidemark.read;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import java.util.List;
@@ -14,11 +15,39 @@ import java.util.List;
  * @param end true if the read ends here: at a bound, the tail or the limit, or because the next part is away
  * @param bounded true if the read ended at a bound or the tail
  * @param complete false if something couldn't be given for now, because a part is away
+ * @param skipped the events that a filter has left out since the last page
  */
 public record ReadPage(
-        List<Slice> events, List<Gap> gaps, Cursor cursor, boolean end, boolean bounded, boolean complete) {
+        List<Slice> events,
+        List<Gap> gaps,
+        Cursor cursor,
+        boolean end,
+        boolean bounded,
+        boolean complete,
+        Skipped skipped) {
+    public ReadPage(List<Slice> events, List<Gap> gaps, Cursor cursor, boolean end, boolean bounded, boolean complete) {
+        this(events, gaps, cursor, end, bounded, complete, Skipped.NONE);
+    }
+
     public ReadPage {
         events = List.copyOf(events);
         gaps = List.copyOf(gaps);
+    }
+
+    /** The same page with only some of its events. The others count as skipped. */
+    public ReadPage keeping(List<Slice> kept) {
+        return new ReadPage(kept, gaps, cursor, end, bounded, complete, skipped.plus(Skipped.between(events, kept)));
+    }
+
+    /** The same page, with more events that were left out on the way. */
+    public ReadPage skipping(Skipped more) {
+        return more.events() == 0
+                ? this
+                : new ReadPage(events, gaps, cursor, end, bounded, complete, skipped.plus(more));
+    }
+
+    /** Bytes of JSON that were looked at for this page. */
+    public long searchedBytes() {
+        return Slice.jsonBytes(events) + skipped.bytes();
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param descending true for newest first
  * @param view the events to see
  * @param continueOnGap true to go on at the earliest event if earlier ones were removed, instead of failing with EXPIRED
+ * @param filter text of a filter, or null. Any part of the read may leave out events that don't match, except for the last one of each
+ *     page, by which cursors move on. The caller drops the rest, and counts the limit
  */
 public record ReadRequest(
         @Nullable String after,
@@ -26,7 +29,26 @@ public record ReadRequest(
         long limit,
         boolean descending,
         View view,
-        boolean continueOnGap) {
+        boolean continueOnGap,
+        @Nullable String filter) {
+
+    /** A request for all events of the range. */
+    public ReadRequest(
+            @Nullable String after,
+            @Nullable String before,
+            @Nullable Long fromMs,
+            @Nullable Long toMs,
+            long limit,
+            boolean descending,
+            View view,
+            boolean continueOnGap) {
+        this(after, before, fromMs, toMs, limit, descending, view, continueOnGap, null);
+    }
+
+    /** The same range with a filter, and so without a limit. */
+    public ReadRequest thinnedBy(Filter by) {
+        return new ReadRequest(after, before, fromMs, toMs, Long.MAX_VALUE, descending, view, continueOnGap, by.text());
+    }
     /**
      * The ends of a range.
      *

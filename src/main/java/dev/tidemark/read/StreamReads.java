@@ -2,6 +2,7 @@ package dev.tidemark.read;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -58,6 +59,7 @@ public final class StreamReads implements Reads, Audits.Port {
      * @param liveLog reads Redis
      * @param workers run the reads of archives
      * @param farWorkers run the reads that may have to wait for another machine
+     * @param searchWorkers run the reads of archives that have a filter. These never wait for a client, so few must run at once
      * @param tails asks keepers for tails
      * @param tailTimeoutMs longest time that a keeper may take for a tail
      * @param loops the event loops of subscriptions
@@ -72,6 +74,7 @@ public final class StreamReads implements Reads, Audits.Port {
             LiveLogReader liveLog,
             Workers workers,
             Workers farWorkers,
+            Workers searchWorkers,
             StripeTails tails,
             long tailTimeoutMs,
             EventLoop.Current loops,
@@ -133,19 +136,22 @@ public final class StreamReads implements Reads, Audits.Port {
     private Future<Scan> scan(StreamName name, ReadRequest request, int looksLeft) {
         return with(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
-            if (behind > 0 || behind < -1) {
-                if (looksLeft > 0) {
-                    Promise<Scan> later = Promise.promise();
-                    ports.loops()
-                            .loop()
-                            .schedule(
-                                    CATCH_UP_LOOK_MS,
-                                    () -> scan(name, request, looksLeft - 1).onComplete(later));
-                    return later.future();
-                }
-                source.catchesUp();
+            boolean catchesUp = behind > 0 || behind < -1;
+            if (catchesUp && looksLeft > 0) {
+                Promise<Scan> later = Promise.promise();
+                ports.loops()
+                        .loop()
+                        .schedule(
+                                CATCH_UP_LOOK_MS,
+                                () -> scan(name, request, looksLeft - 1).onComplete(later));
+                return later.future();
             }
-            return RangeRead.start(counted(source), request);
+            String filter = request.filter();
+            StreamSource read = filter == null ? source : thinned(source.stream(), Filter.parse(filter));
+            if (catchesUp) {
+                read.catchesUp();
+            }
+            return RangeRead.start(counted(read), request);
         });
     }
 
@@ -325,8 +331,17 @@ public final class StreamReads implements Reads, Audits.Port {
         return source;
     }
 
+    private StreamSource thinned(LiveStream stream, Filter filter) {
+        StreamSource source = source(stream, ports.searchWorkers());
+        source.thinBy(filter);
+        return source;
+    }
+
     private StreamSource source(LiveStream stream) {
-        return new StreamSource(
-                stream, ports.archives().apply(stream), ports.liveLog(), ports.workers(), ports.farWorkers());
+        return source(stream, ports.workers());
+    }
+
+    private StreamSource source(LiveStream stream, Workers workers) {
+        return new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
     }
 }

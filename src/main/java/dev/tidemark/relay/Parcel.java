@@ -43,7 +43,7 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
             rest = split(rest, gap.from(), first);
             if (!first.isEmpty()) {
                 Slice last = first.get(first.size() - 1);
-                at = places.union(at, Places.behind(last.chunk(), last.to() - 1));
+                at = places.union(at, last.chunk().cursor(last.to() - 1));
                 pieces.add(new Piece(first, null, at));
             }
             boolean lastGap = g == rising.size() - 1;
@@ -122,7 +122,7 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
                 Chunk chunk = slice.chunk();
                 for (int i = slice.from(); i < slice.to(); i++) {
                     if (!places.has(at, chunk, i)) {
-                        Cursor raised = places.union(Places.behind(chunk, i), at);
+                        Cursor raised = places.union(chunk.cursor(i), at);
                         kept.addGiven(chunk, i, raised.bytes(), chunk.provisional(i));
                     }
                 }

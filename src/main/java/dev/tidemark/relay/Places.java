@@ -5,11 +5,9 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Compares and combines the cursors of one stream, by the events that a reader at each has. {@link Feed} defines these.
@@ -17,12 +15,6 @@ import java.util.Objects;
  * @param parts number of the stream's stripes or members
  */
 record Places(int parts) {
-    /** The cursor behind an event, as its JSON names it. */
-    static Cursor behind(Chunk chunk, int i) {
-        String text = new String(chunk.slab(), chunk.cursorAt(i), chunk.cursorLength(i), StandardCharsets.US_ASCII);
-        return Objects.requireNonNull(Cursor.parseOrNull(text), text);
-    }
-
     /** True if a reader at this position has passed the gap. An empty gap belongs to the event behind it. */
     static boolean isBehind(Gap gap, Position position) {
         return gap.from().isBefore(position) && !gap.to().isAfter(position);

@@ -2,6 +2,8 @@ package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -67,7 +69,7 @@ public final class LocalReads implements ShardReads {
                 .compose(before -> of(id, stream -> reads.scan(id.name(), withFloors(stream, request)))
                         .compose(scan ->
                                 request.descending() ? scan.next(eventsMax, bytesMax) : fill(scan, eventsMax, bytesMax))
-                        .map(page -> new Page(page, before)));
+                        .map(page -> new Page(thinned(page, request), before)));
         if (waitMs == 0) {
             return read.get();
         }
@@ -104,7 +106,16 @@ public final class LocalReads implements ShardReads {
                 request.limit(),
                 false,
                 View.LIVE,
-                request.continueOnGap());
+                request.continueOnGap(),
+                request.filter());
+    }
+
+    /** Keeps events that don't match from crossing the network. */
+    private static ReadPage thinned(ReadPage page, ReadRequest request) {
+        String filter = request.filter();
+        return filter == null
+                ? page
+                : page.keeping(new Sieve(Filter.parse(filter)).thin(page.events(), request.descending()));
     }
 
     /**
@@ -114,7 +125,7 @@ public final class LocalReads implements ShardReads {
     private static Future<ReadPage> fill(Reads.Scan scan, int eventsMax, long bytesMax) {
         return scan.next(eventsMax, bytesMax).compose(page -> {
             int eventsRoom = eventsMax - Slice.count(page.events());
-            long bytesRoom = page.end() ? 0 : bytesMax - Slice.jsonBytes(page.events());
+            long bytesRoom = page.end() ? 0 : bytesMax - page.searchedBytes();
             if (eventsRoom <= 0 || bytesRoom <= 0) {
                 return Future.succeededFuture(page);
             }
@@ -131,7 +142,8 @@ public final class LocalReads implements ShardReads {
                 rest.cursor(),
                 rest.end(),
                 rest.bounded(),
-                first.complete() && rest.complete());
+                first.complete() && rest.complete(),
+                first.skipped().plus(rest.skipped()));
     }
 
     private static boolean isNews(ReadPage page, ReadRequest request) {

@@ -45,7 +45,8 @@ final class RemoteScan implements Reads.Scan {
             rest = rest.behind(page.cursor(), Slice.count(page.events()));
             return page.end() || page.cursor().position().isBefore(end)
                     ? page
-                    : new ReadPage(page.events(), page.gaps(), page.cursor(), true, true, page.complete());
+                    : new ReadPage(
+                            page.events(), page.gaps(), page.cursor(), true, true, page.complete(), page.skipped());
         });
     }
 
@@ -71,7 +72,8 @@ final class RemoteScan implements Reads.Scan {
                     less(request.limit(), given),
                     falls,
                     request.view(),
-                    true);
+                    true,
+                    request.filter());
             return new OfRequest(shard, extent, next);
         }
     }

@@ -6,6 +6,7 @@ import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
@@ -83,6 +84,7 @@ final class Edges {
         limits = new ClientLimits(
                 configuration.get(ConfigurationKey.LIMITS_SUBSCRIPTIONS),
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
+                new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
         waiting = settings.connectionMemory(clock);
         events = settings.eventMemory(clock);

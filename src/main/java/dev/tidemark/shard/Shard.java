@@ -81,6 +81,8 @@ public final class Shard {
     public static final List<Class<?>> CALLS = List.of(ShardReads.class, MemberCalls.class, ArchiveCalls.class);
 
     private static final int READ_WORKERS = 8;
+    /** Searches may take half of the cores. */
+    private static final int SEARCH_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
     private static final int PARSE_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
@@ -242,6 +244,7 @@ public final class Shard {
                 managed,
                 workers,
                 tier == null ? workers : tier.reads,
+                Workers.of(vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
                 keepers,
                 options.tailTimeoutMs(),
                 new VertxLoops(vertx),

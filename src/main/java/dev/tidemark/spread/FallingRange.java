@@ -2,6 +2,7 @@ package dev.tidemark.spread;
 
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -19,6 +20,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a range of a spread stream from newer to older events: a merge of its members' pages. One event loop. */
 final class FallingRange implements Reads.Scan {
@@ -26,6 +28,7 @@ final class FallingRange implements Reads.Scan {
     private final Cursor after;
     private final Position frontier;
     private final View view;
+    private final @Nullable String filter;
     private final List<Part> parts;
 
     /** False if the range has newer events than this read gives. */
@@ -35,6 +38,8 @@ final class FallingRange implements Reads.Scan {
     private Position before;
 
     private long limit;
+    /** The events that members have left out since the last page. */
+    private Skipped skipped = Skipped.NONE;
 
     /** One member: the rest of its last page, and the end of the next one. */
     private static final class Part {
@@ -79,6 +84,7 @@ final class FallingRange implements Reads.Scan {
         this.frontier = frontier;
         this.whole = whole;
         view = request.view();
+        filter = request.filter();
         limit = request.limit();
         before = Position.max(after, through).next();
         parts = Stream.generate(() -> new Part(after, through))
@@ -88,6 +94,11 @@ final class FallingRange implements Reads.Scan {
 
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
+        skipped = Skipped.NONE;
+        return merged(eventsMax, bytesMax).map(page -> page.skipping(skipped));
+    }
+
+    private Future<ReadPage> merged(int eventsMax, long bytesMax) {
         PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
         if (limit == 0 || parts.stream().noneMatch(Part::isWanted)) {
             return Future.succeededFuture(take(size));
@@ -97,10 +108,10 @@ final class FallingRange implements Reads.Scan {
         return stream.askAll(
                         SpreadPorts.PAGE_MS,
                         member -> parts.get(member).isWanted()
-                                ? stream.page(member, after, parts.get(member).through, part, true, view, 0)
+                                ? stream.page(member, after, parts.get(member).through, part, true, view, filter, 0)
                                 : null)
                 .compose(pages -> took(pages)
-                        ? next(eventsMax, bytesMax)
+                        ? merged(eventsMax, bytesMax)
                         : Future.succeededFuture(new ReadPage(List.of(), List.of(), cursor(), true, false, false)));
     }
 
@@ -114,6 +125,7 @@ final class FallingRange implements Reads.Scan {
                     .orElse(null);
             if (page != null) {
                 part.events = EventRun.falling(page.events());
+                skipped = skipped.plus(page.skipped());
                 for (Gap gap : page.gaps().stream()
                         .sorted(Comparator.comparing(Gap::to).reversed())
                         .toList()) {

@@ -6,10 +6,8 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -116,8 +114,7 @@ final class RisingMerge {
         Position id = chunk.position(i);
         lane.events.advance();
         if (spread.windowed()) {
-            String own = new String(chunk.slab(), chunk.cursorAt(i), chunk.cursorLength(i), StandardCharsets.US_ASCII);
-            place.pass(lane.member, Objects.requireNonNull(Cursor.parseOrNull(own)));
+            place.pass(lane.member, chunk.cursor(i));
         } else {
             place.pass(lane.member, id);
         }

@@ -1,6 +1,7 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -13,6 +14,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a range of a spread stream. The read first asks all members for their newest events, and has all reach the greatest. It is complete
@@ -21,6 +23,7 @@ import java.util.function.Supplier;
 final class SpreadRange implements Reads.Scan {
     private final SpreadStream stream;
     private final View view;
+    private final @Nullable String filter;
     private final Position through;
     private final RisingMerge merge;
 
@@ -28,13 +31,16 @@ final class SpreadRange implements Reads.Scan {
     private final boolean whole;
 
     private long limit;
+    /** The events that members have left out since the last page. */
+    private Skipped skipped = Skipped.NONE;
 
-    private SpreadRange(SpreadStream stream, Cursor after, Position through, View view, boolean whole, long limit) {
+    private SpreadRange(SpreadStream stream, Cursor after, Position through, ReadRequest request, boolean whole) {
         this.stream = stream;
-        this.view = view;
+        view = request.view();
+        filter = request.filter();
         this.through = through;
         this.whole = whole;
-        this.limit = limit;
+        limit = request.limit();
         merge = new RisingMerge(stream.spread, SpreadPlace.at(stream.spread, after));
         merge.lanes.forEach(this::endIfThrough);
     }
@@ -90,11 +96,11 @@ final class SpreadRange implements Reads.Scan {
         if (!bounds.fromCursor() && !bounds.fromEarliest() && !after.position().isBefore(through)) {
             // No reader can have reached that time yet.
             after = new Cursor(spread.generation(), Position.min(after.position(), frontier));
-            return new SpreadRange(stream, after, after.position(), request.view(), whole, request.limit());
+            return new SpreadRange(stream, after, after.position(), request, whole);
         }
         // Provisional events come in the order of their arrival. Floors would hide those that an end by id leaves out.
         Position end = spread.windowed() && request.view() == View.LIVE ? bounds.through() : through;
-        return new SpreadRange(stream, after, end, request.view(), whole, request.limit());
+        return new SpreadRange(stream, after, end, request, whole);
     }
 
     private static void checkKept(Standing standing, Cursor after, Position through) {
@@ -121,6 +127,11 @@ final class SpreadRange implements Reads.Scan {
 
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
+        skipped = Skipped.NONE;
+        return merged(eventsMax, bytesMax).map(page -> page.skipping(skipped));
+    }
+
+    private Future<ReadPage> merged(int eventsMax, long bytesMax) {
         PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
         RisingMerge.Taken taken = merge.take(size, lane -> lane.atEnd);
         limit -= Slice.count(taken.events());
@@ -142,10 +153,11 @@ final class SpreadRange implements Reads.Scan {
         return stream.askAll(
                         SpreadPorts.PAGE_MS,
                         member -> wanted.contains(merge.lanes.get(member))
-                                ? stream.page(member, merge.lanes.get(member).fetched, through, part, false, view, 0)
+                                ? stream.page(
+                                        member, merge.lanes.get(member).fetched, through, part, false, view, filter, 0)
                                 : null)
                 .compose(pages -> took(wanted, pages)
-                        ? next(eventsMax, bytesMax)
+                        ? merged(eventsMax, bytesMax)
                         : Future.succeededFuture(
                                 new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false)));
     }
@@ -158,6 +170,7 @@ final class SpreadRange implements Reads.Scan {
                 return false;
             }
             lane.take(found);
+            skipped = skipped.plus(found.page().skipped());
             lane.through = Position.min(lane.through, through);
             endIfThrough(lane);
             if (lane.isEmpty() && !found.page().complete()) {

@@ -54,10 +54,23 @@ final class SpreadStream {
      */
     Future<ShardReads.Page> page(
             int member, Cursor after, Position through, PageSize size, boolean descending, View view, long waitMs) {
+        return page(member, after, through, size, descending, view, null, waitMs);
+    }
+
+    /** @param filter see {@link ReadRequest#filter} */
+    Future<ShardReads.Page> page(
+            int member,
+            Cursor after,
+            Position through,
+            PageSize size,
+            boolean descending,
+            View view,
+            @Nullable String filter,
+            long waitMs) {
         String before =
                 through.equals(Position.MAX) ? null : new Cursor(spread.generation(), through.next()).toString();
         ReadRequest request =
-                new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true);
+                new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true, filter);
         ShardReads reads = ports.shards().at(shard(member), ShardReads.class);
         return checked(member, () -> reads.page(spread.id(), request, size.events(), size.bytes(), waitMs));
     }

@@ -163,7 +163,7 @@ public final class BackupCheck {
         boolean more = true;
         try {
             while (more) {
-                ArchivePage page = pages.read(at, Position.MAX, PAGE_EVENTS, PAGE_BYTES);
+                ArchivePage page = pages.read(at, Position.MAX, PAGE_EVENTS, PAGE_BYTES, null);
                 damage.addAll(unreadable(id, page));
                 Chunk read = page.events();
                 for (int i = 0; i < read.count() && !read.position(i).isAfter(cut); i++) {

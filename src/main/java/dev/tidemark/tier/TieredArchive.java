@@ -10,6 +10,7 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -207,35 +208,47 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
-        return read(begin -> forward(begin, after, through, eventsMax, bytesMax));
+        return read(after, through, eventsMax, bytesMax, null);
     }
 
-    private ArchivePage forward(Position begin, Position after, Position through, int eventsMax, int bytesMax) {
+    @Override
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return read(begin -> forward(begin, after, through, eventsMax, bytesMax, sieve));
+    }
+
+    private ArchivePage forward(
+            Position begin, Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         CopiedPages copied = after.isBefore(begin) ? copied(begin) : null;
         if (copied == null) {
-            return local.read(after, through, eventsMax, bytesMax);
+            return local.read(after, through, eventsMax, bytesMax, sieve);
         }
-        ArchivePage page = copied.read(after, Position.min(through, begin), eventsMax, bytesMax);
+        ArchivePage page = copied.read(after, Position.min(through, begin), eventsMax, bytesMax, sieve);
         boolean goesOn = Position.min(through, readableThrough()).isAfter(begin);
         if (page.more() || !goesOn) {
             return page;
         }
         return page.events().count() == 0 && page.gaps().isEmpty()
-                ? local.read(begin, through, eventsMax, bytesMax)
+                ? local.read(begin, through, eventsMax, bytesMax, sieve)
                 : new ArchivePage(page.events(), page.gaps(), true);
     }
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return read(begin -> reverse(begin, before, from, eventsMax, bytesMax));
+        return readReverse(before, from, eventsMax, bytesMax, null);
     }
 
-    private ArchivePage reverse(Position begin, Position before, Position from, int eventsMax, int bytesMax) {
+    @Override
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return read(begin -> reverse(begin, before, from, eventsMax, bytesMax, sieve));
+    }
+
+    private ArchivePage reverse(
+            Position begin, Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         if (begin.equals(Position.ZERO) || from.isAfter(begin)) {
-            return local.readReverse(before, from, eventsMax, bytesMax);
+            return local.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
         ArchivePage newer = before.isAfter(begin.next())
-                ? local.readReverse(before, begin.next(), eventsMax, bytesMax)
+                ? local.readReverse(before, begin.next(), eventsMax, bytesMax, sieve)
                 : new ArchivePage(noEvents(), List.of(), false);
         if (newer.more()) {
             return newer;
@@ -245,9 +258,9 @@ final class TieredArchive implements ArchiveReader {
         }
         CopiedPages copied = copied(begin);
         if (copied == null) {
-            return local.readReverse(before, from, eventsMax, bytesMax);
+            return local.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
-        ArchivePage older = copied.readReverse(Position.min(before, begin.next()), from, eventsMax, bytesMax);
+        ArchivePage older = copied.readReverse(Position.min(before, begin.next()), from, eventsMax, bytesMax, sieve);
         List<Gap> gaps = new ArrayList<>(older.gaps());
         gaps.addAll(newer.gaps());
         return new ArchivePage(older.events(), gaps, older.more());

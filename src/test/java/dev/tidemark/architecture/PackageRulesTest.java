@@ -130,6 +130,9 @@ class PackageRulesTest {
     static final ArchRule READ = mayUse("read", "stream", "livelog", "archive", "tier");
 
     @ArchTest
+    static final ArchRule SEARCH = mayUse("search", "read");
+
+    @ArchTest
     static final ArchRule REMOTE = mayUse("remote", "stream", "read");
 
     @ArchTest
@@ -146,8 +149,8 @@ class PackageRulesTest {
     static final ArchRule EDGE = mayUse("edge");
 
     @ArchTest
-    static final ArchRule HTTP =
-            mayUse("http", "edge", "access", "stream", "ingest", "read", "retention", "remote", "relay", "spread");
+    static final ArchRule HTTP = mayUse(
+            "http", "edge", "access", "stream", "ingest", "read", "search", "retention", "remote", "relay", "spread");
 
     @ArchTest
     static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream");

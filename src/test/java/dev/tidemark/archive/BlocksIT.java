@@ -18,8 +18,11 @@ import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -31,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -168,9 +172,16 @@ class BlocksIT {
             assertPage(expected.read(next, high, count, bytes), actual.read(next, high, count, bytes), where);
             ArchivePage reverse = expected.readReverse(high, low, count, bytes);
             assertPage(reverse, actual.readReverse(high, low, count, bytes), where);
+            Filter filter = Filter.parse("contains(text(@), '" + random.nextInt(30) + "')");
+            StreamArchive blocks = actual;
+            ArchivePage unlimited = expected.read(low, high, Integer.MAX_VALUE, bytes);
+            assertThinned(unlimited, filter, sieve -> blocks.read(low, high, Integer.MAX_VALUE, bytes, sieve), where);
+            assertThinned(reverse, filter, sieve -> blocks.readReverse(high, low, count, bytes, sieve), where);
             if (high.isAfter(low) && actual.watermark().isAfter(low)) {
-                assertPage(page, copy.read(low, high, count, bytes), where);
-                assertPage(reverse, copy.readReverse(high, low, count, bytes), where);
+                assertPage(page, copy.read(low, high, count, bytes, null), where);
+                assertPage(reverse, copy.readReverse(high, low, count, bytes, null), where);
+                assertThinned(unlimited, filter, sieve -> copy.read(low, high, Integer.MAX_VALUE, bytes, sieve), where);
+                assertThinned(reverse, filter, sieve -> copy.readReverse(high, low, count, bytes, sieve), where);
             }
             assertEquals(expected.ordinalsAbove(low), actual.ordinalsAbove(low), where);
             long wanted = 1 + random.nextLong(ordinal);
@@ -417,8 +428,13 @@ class BlocksIT {
                                 one.readReverse(before, from, count, 1 << 30), range, true, count, what + " down");
                     }
                     assertTellsAll(
-                            copy.read(from.previous(), before.previous(), count, 1 << 30), range, false, count, what);
-                    assertTellsAll(copy.readReverse(before, from, count, 1 << 30), range, true, count, what + " down");
+                            copy.read(from.previous(), before.previous(), count, 1 << 30, null),
+                            range,
+                            false,
+                            count,
+                            what);
+                    assertTellsAll(
+                            copy.readReverse(before, from, count, 1 << 30, null), range, true, count, what + " down");
                 }
                 assertTrue(
                         archives.get(archives.size() - 1).watermark().compareTo(all.get(all.size() - 1)) >= 0,
@@ -532,5 +548,28 @@ class BlocksIT {
             Trees.delete(copy);
         }
         assertTrue(outcomes.size() > 2, outcomes::toString);
+    }
+
+    /** A thinned page has the matches, the ends and the gaps of the whole one, and counts the events that it lacks. */
+    private static void assertThinned(
+            ArchivePage whole, Filter filter, Function<Sieve, ArchivePage> read, String where) {
+        Sieve sieve = new Sieve(filter);
+        ArchivePage thinned = read.apply(sieve);
+        assertEquals(matchesAndEnds(whole, filter), matchesAndEnds(thinned, filter), where);
+        assertEquals(whole.gaps(), thinned.gaps(), where);
+        assertEquals(whole.more(), thinned.more(), where);
+        assertEquals(
+                whole.events().count(),
+                thinned.events().count() + sieve.takeSkipped().events(),
+                where);
+    }
+
+    private static List<Position> matchesAndEnds(ArchivePage page, Filter filter) {
+        Chunk events = page.events();
+        List<Position> ids = new ArrayList<>(events.count() == 0 ? List.of() : List.of(events.first(), events.last()));
+        for (Slice run : filter.keep(List.of(events.slice()))) {
+            IntStream.range(run.from(), run.to()).mapToObj(events::position).forEach(ids::add);
+        }
+        return ids;
     }
 }

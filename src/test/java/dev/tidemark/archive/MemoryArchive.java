@@ -10,6 +10,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
@@ -747,11 +748,17 @@ public final class MemoryArchive implements ArchiveAppender {
     public void open() {}
 
     @Override
-    public synchronized ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+        return read(after, through, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public synchronized ArchivePage read(
+            Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         failRead();
         Position limit = Position.min(through, readable);
         if (encodes && damages.isEmpty()) {
-            return readExcerpts(after, limit, eventsMax, bytesMax);
+            return readExcerpts(after, limit, eventsMax, bytesMax, sieve);
         }
         List<Event> events = new ArrayList<>();
         List<Gap> gaps = new ArrayList<>();
@@ -798,7 +805,8 @@ public final class MemoryArchive implements ArchiveAppender {
         return page(events, gaps, false);
     }
 
-    private ArchivePage readExcerpts(Position after, Position limit, int eventsMax, int bytesMax) {
+    private ArchivePage readExcerpts(
+            Position after, Position limit, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         ForwardPage page = new ForwardPage(
                 new ChunkBuilder(generation, 0),
                 after,
@@ -806,7 +814,8 @@ public final class MemoryArchive implements ArchiveAppender {
                 eventsMax,
                 bytesMax,
                 record -> loss(new Missing(
-                        record.ordinals(), true, record.missingAfter(), record.missingThrough(), record.key())));
+                        record.ordinals(), true, record.missingAfter(), record.missingThrough(), record.key())),
+                sieve);
         for (int i = 0; i < published && !page.isDone(); i++) {
             Excerpt excerpt = items.get(i).excerpt;
             if (excerpt != null && !isInsideBlock(items, i)) {
@@ -817,7 +826,13 @@ public final class MemoryArchive implements ArchiveAppender {
     }
 
     @Override
-    public synchronized ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        return readReverse(before, from, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public synchronized ArchivePage readReverse(
+            Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         failRead();
         Position end = Position.min(before, readable.next());
         long bytes = 0;
@@ -831,14 +846,14 @@ public final class MemoryArchive implements ArchiveAppender {
             count++;
             if (count == eventsMax || bytes >= bytesMax) {
                 Position first = event.id();
-                ArchivePage page = read(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE);
+                ArchivePage page = read(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
                 ArchivePage rest = read(from.previous(), first.previous(), 1, 1);
                 boolean more = rest.events().count() > 0 || !rest.gaps().isEmpty();
                 return new ArchivePage(page.events(), page.gaps(), more && first.isAfter(from));
             }
         }
         return end.isAfter(from)
-                ? read(from.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE)
+                ? read(from.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve)
                 : page(List.of(), List.of(), false);
     }
 

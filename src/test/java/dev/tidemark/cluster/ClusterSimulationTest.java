@@ -23,6 +23,15 @@ class ClusterSimulationTest {
         Simulation.assertNoSeedFails(100, seed -> new SpreadSimulation(seed, SpreadMutant.NONE));
     }
 
+    @Test
+    void aSearchInASpreadStreamGivesEachMatchOnce() {
+        Simulation.assertNoSeedFails(50, seed -> {
+            SpreadSimulation simulation = new SpreadSimulation(seed, SpreadMutant.NONE);
+            simulation.searches = true;
+            return simulation;
+        });
+    }
+
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void aBugInSpreadStreamsIsFound(SpreadMutant mutant) {

@@ -26,6 +26,9 @@ final class SpreadHistory {
     /** The events that Redis has lost, and the members that have lost something. */
     final NavigableSet<Position> lost = new TreeSet<>();
 
+    /** The acknowledged events whose payload is 0. */
+    final Set<Position> zeros = new HashSet<>();
+
     final Set<Integer> damaged = new HashSet<>();
 
     /** The highest position that any answer has called final. */
@@ -48,6 +51,11 @@ final class SpreadHistory {
             }
         }
         ids.forEach(id -> acks.add(new Ack(id, world.cluster.nowMs())));
+    }
+
+    /** Notes a batch whose last event has the payload 0. */
+    void hasZero(List<Position> ids) {
+        zeros.add(ids.get(ids.size() - 1));
     }
 
     /** True if one of the gaps tells of an event. */

@@ -73,6 +73,9 @@ final class SpreadSimulation implements Simulation {
     private final Set<StreamId> shown = new HashSet<>();
 
     private final List<SpreadReader> readers = new ArrayList<>();
+    private SpreadSearcher searcher;
+    /** True if a client with a filter takes part. */
+    boolean searches;
 
     /** The node of the change under way; null if there is none. */
     private SpreadNode changing;
@@ -357,14 +360,17 @@ final class SpreadSimulation implements Simulation {
         }
         boolean hasWindow = stream.settings().acceptanceWindowMs() > 0;
         List<NewEvent> events = new ArrayList<>();
+        // The last event of each batch is a 0.
         for (int i = random.nextInt(3); i >= 0; i--) {
             long time = hasWindow ? owner.clock.wallMs() - random.nextInt(900) : Event.NO_TIME;
-            events.add(new NewEvent("1".getBytes(StandardCharsets.UTF_8), ContentType.JSON, time, null));
+            events.add(
+                    new NewEvent(Integer.toString(i).getBytes(StandardCharsets.UTF_8), ContentType.JSON, time, null));
         }
         long sentMs = cluster.nowMs();
         server.append(stream, events).onSuccess(appended -> {
             cluster.trace("member " + member + " on " + owner.process.id + " acknowledges " + appended.ids());
             history(stream.id()).acknowledged(appended.ids(), sentMs, clocksAgree && !hasWindow && !server.wasBlind);
+            history(stream.id()).hasZero(appended.ids());
             // The cursor of the append names this position.
             history(stream.id()).sealed(stream.finalThrough());
         });
@@ -385,6 +391,10 @@ final class SpreadSimulation implements Simulation {
             readers.add(new SpreadReader(this, stream));
         }
         readers.forEach(reader -> reader.step(false));
+        if (searches) {
+            searcher = searcher != null && searcher.stream.equals(stream) ? searcher : new SpreadSearcher(this, stream);
+            searcher.step();
+        }
         SpreadNode node = anyNode();
         if (node != null && random.nextInt(5) == 0) {
             var unused = newest(node, stream, random.nextBoolean(), random.nextBoolean() ? View.LIVE : View.SEALED);

@@ -55,6 +55,7 @@ class AuditTest {
                 world.keeper.liveLog,
                 new Inline(),
                 new Inline(),
+                new Inline(),
                 never(StripeTails.class),
                 5_000,
                 () -> loop,

@@ -38,6 +38,7 @@ final class SimulatedReaders {
     private final Ledger ledger;
     private final SimulatedLoop loop;
     private final List<Poller> pollers;
+    private final SimulatedSearcher searcher;
     private final List<PausedReader> paused = new ArrayList<>();
     private LiveStream stream;
     private Reads reads;
@@ -50,6 +51,7 @@ final class SimulatedReaders {
         this.stream = stream;
         this.reads = reads;
         pollers = List.of(new Poller(View.LIVE), new Poller(View.LIVE), new Poller(View.SEALED));
+        searcher = new SimulatedSearcher(ledger, loop, this::attempt);
     }
 
     void restarted(LiveStream newStream, Reads newReads) {
@@ -257,6 +259,10 @@ final class SimulatedReaders {
 
     void poll() {
         pollers.get(random.nextInt(pollers.size())).poll(1 + random.nextInt(3));
+        if (stream.snapshot().isOpen()) {
+            boolean unused = searcher.poll(stream, reads);
+            searcher.tail(stream, reads);
+        }
     }
 
     /** At the end all pollers get what they haven't got. */
@@ -268,6 +274,7 @@ final class SimulatedReaders {
             }
             ledger.assertAnnounced(poller.given.keySet(), poller.told.gaps(), "a poller of " + poller.view);
         }
+        searcher.settle(stream, reads);
         List<String> all = ledger.inIdOrder(Position.MAX);
         for (View view : View.values()) {
             for (boolean descending : new boolean[] {false, true}) {

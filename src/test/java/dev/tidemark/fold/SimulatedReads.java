@@ -36,6 +36,7 @@ public final class SimulatedReads {
                 liveLog,
                 new Inline(),
                 new Inline(),
+                new Inline(),
                 new Tails(),
                 5_000,
                 () -> loop,

@@ -205,7 +205,8 @@ final class FakeReads implements Reads {
             Cursor cursor = request.descending()
                     ? new Cursor(stream.id.generation(), all ? Position.ZERO : FakeStream.position(total - given))
                     : given == 0 ? stream.end() : stream.cursor(given - 1);
-            return Future.succeededFuture(new ReadPage(events, announced, cursor, end, all, !(all && liveAway)));
+            return Future.succeededFuture(
+                    new ReadPage(events, announced, cursor, end, all, !(liveAway && (all || request.descending()))));
         }
     }
 

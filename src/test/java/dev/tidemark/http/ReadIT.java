@@ -249,6 +249,15 @@ class ReadIT {
     }
 
     @Test
+    void aDescendingPageNeverJumpsOverALiveLogThatIsAway() throws Exception {
+        FakeStream stream = edge.reads.stream("s").with("1", "2", "3");
+        edge.reads.liveAway = true;
+        var refused = edge.get("/v1/streams/s/events?order=desc&limit=2&before=" + stream.end());
+        assertEquals(503, refused.status());
+        assertTrue(EdgeFixture.json(refused).getBoolean("retryable"));
+    }
+
+    @Test
     void aPageEndsWhenItIsLargeAndSaysWhereToGoOn() throws Exception {
         String[] payloads = new String[60];
         Arrays.fill(payloads, "\"" + "y".repeat(60_000) + "\"");

@@ -176,6 +176,9 @@ class ReferenceTest {
                         "bytes of a content type", Limits.CONTENT_TYPE_BYTES_MAX,
                         "bytes of the request line", HttpOptions.REQUEST_LINE_BYTES_MAX,
                         "events in a tail", Limits.TAIL_MAX,
+                        "bytes of a filter", Limits.FILTER_BYTES_MAX,
+                        "conditions of a filter", Limits.FILTER_CONDITIONS_MAX,
+                        "levels of a filter's brackets or paths", Limits.FILTER_DEPTH_MAX,
                         "events in a JSON page", Limits.READ_JSON_MAX,
                         "stripes", Math.toIntExact(Setting.STRIPES_MAX))),
                 onPage);

@@ -130,6 +130,7 @@ class HungKeeperTest {
                 liveLog,
                 Workers.of(workers),
                 Workers.of(workers),
+                Workers.of(workers),
                 keepers,
                 TIMEOUT_MS,
                 new VertxLoops(vertx),

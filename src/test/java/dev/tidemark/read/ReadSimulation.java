@@ -49,6 +49,8 @@ final class ReadSimulation {
 
     private final ReadPace pace;
     private final StreamFeeds feeds;
+    private @Nullable SimulatedSearches searches;
+
     int answers;
     /** Futures may swallow what is thrown in their handlers. */
     private @Nullable AssertionError failure;
@@ -63,6 +65,11 @@ final class ReadSimulation {
         pace = new ReadPace(
                 1 + random.nextInt(20), 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(2), 100);
         feeds = new StreamFeeds(world, pace);
+    }
+
+    /** Adds readers with filters. */
+    void search(SimulatedSearches.Mutant mutant) {
+        searches = new SimulatedSearches(world, random, mutant, faults == 2);
     }
 
     void run(int steps) {
@@ -80,6 +87,9 @@ final class ReadSimulation {
             each.subscription.resume();
             each.subscription.drained();
         }
+        if (searches != null) {
+            searches.wake();
+        }
         int left = 100_000;
         while (world.step(random) || goOn()) {
             if (left-- == 0) {
@@ -91,6 +101,7 @@ final class ReadSimulation {
             throw first;
         }
         checks.forEach(Runnable::run);
+        answers += searches == null ? 0 : searches.check();
     }
 
     private void change() {
@@ -111,6 +122,8 @@ final class ReadSimulation {
             world.retire();
         } else if (what < 78) {
             fault();
+        } else if (what < 88 && searches != null) {
+            searches.begin();
         } else if (what < 84) {
             scan();
         } else if (what < 88) {

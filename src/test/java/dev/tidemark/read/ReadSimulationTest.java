@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -7,8 +8,11 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.merge.StreamSource;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads while everything else goes on, in random interleavings. A failure names its seed: {@code run(level, seed, ...)} repeats it. */
 class ReadSimulationTest {
@@ -69,6 +73,34 @@ class ReadSimulationTest {
             }
         }
         fail("a merge-read without the rule went through " + SEEDS + " seeds");
+    }
+
+    private static int search(long seed, SimulatedSearches.Mutant mutant) {
+        ReadSimulation simulation = new ReadSimulation(seed, (int) (seed / 3 % 3), World::source);
+        simulation.search(mutant);
+        try {
+            simulation.run(STEPS);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        }
+        return simulation.answers;
+    }
+
+    @Test
+    void aReadWithAFilterEqualsTheWholeReadWithTheFilterApplied() {
+        long answers = LongStream.range(0, SEEDS)
+                .map(seed -> search(seed, SimulatedSearches.Mutant.NONE))
+                .sum();
+        System.out.println("with filters, seeds 0 to " + (SEEDS - 1) + ": " + answers + " answers");
+        assertTrue(answers > SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource(value = SimulatedSearches.Mutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void aSearchThatHidesEventsIsCaught(SimulatedSearches.Mutant mutant) {
+        AssertionError caught = assertThrows(
+                AssertionError.class, () -> LongStream.range(0, SEEDS).forEach(seed -> search(seed, mutant)));
+        System.out.println(mutant + " is caught with " + caught.getMessage().split(":", 2)[0]);
     }
 
     private static StreamSource withoutTheRule(World world) {

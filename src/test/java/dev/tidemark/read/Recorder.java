@@ -7,12 +7,14 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.search.FoundTail;
+import dev.tidemark.search.SearchSubscriber;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A subscriber that writes down what it is told and checks that it comes in order. */
-public final class Recorder implements Subscriber {
+public final class Recorder implements SearchSubscriber {
     private static final Cursor NOWHERE = new Cursor(new Generation(1), Position.ZERO);
 
     public final List<Position> given = new ArrayList<>();
@@ -29,6 +31,10 @@ public final class Recorder implements Subscriber {
     public Cursor closedCursor = NOWHERE;
 
     public Runnable onEvents = () -> {};
+
+    @Nullable
+    FoundTail searched;
+
     Runnable onCaughtUp = () -> {};
 
     static List<Position> positions(List<Slice> slices) {
@@ -39,6 +45,11 @@ public final class Recorder implements Subscriber {
             }
         }
         return positions;
+    }
+
+    @Override
+    public void searched(FoundTail tail) {
+        searched = tail;
     }
 
     @Override

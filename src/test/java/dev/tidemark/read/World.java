@@ -630,6 +630,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
                 liveLog,
                 this,
                 this,
+                this,
                 null,
                 1,
                 () -> this,

@@ -155,7 +155,7 @@ final class Witness implements Subscriber {
                     check(!id.isAfter(truth.frontier()), "an event isn't marked as provisional", id);
                 }
                 if (!ofTail) {
-                    checkCursor(Places.behind(slice.chunk(), i));
+                    checkCursor(slice.chunk().cursor(i));
                 }
             }
         }

@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -148,6 +149,43 @@ class SpreadIT {
             assertEquals(next == null, page.getBoolean("complete"));
         }
         return ids;
+    }
+
+    @Test
+    void filtersAreAppliedBeforeEventsCrossTheNetwork() {
+        assertEquals(201, node(0).put("searched", "{\"spread\":" + SHARDS + "}").status());
+        for (int member = 0; member < SHARDS; member++) {
+            String lines = IntStream.range(100 * member, 100 * member + 100)
+                    .mapToObj(n -> n + "\n")
+                    .collect(Collectors.joining());
+            assertEquals(
+                    201,
+                    node(0).send(node(0).request("/v1/streams/searched/events?member=" + member)
+                                    .header("Content-Type", "application/x-ndjson")
+                                    .POST(HttpRequest.BodyPublishers.ofString(lines)))
+                            .status());
+        }
+        String filter = FiltersIT.filter("@ == 5 || @ == 250 || @ == 420");
+        List<String> ids = Api.ids(node(0).events("/v1/streams/searched/events").stream()
+                .filter(event -> List.of(5, 250, 420).contains(event.getInteger("data")))
+                .toList());
+        int crossed = figure(node(1), "link_payloads_total");
+        assertEquals(ids, Api.ids(node(1).events("/v1/streams/searched/events?" + filter)));
+        assertEquals(
+                List.of(ids.get(2), ids.get(1)),
+                Api.ids(node(1).events("/v1/streams/searched/events?order=desc&limit=2&" + filter)));
+        JsonObject tail = node(1).get("/v1/streams/searched/tail?n=5&" + filter).json();
+        assertEquals(ids, ids(tail));
+        assertTrue(tail.getBoolean("complete"));
+        assertEquals(100 * SHARDS, tail.getJsonObject("searched").getInteger("events"));
+        // Each member's page keeps the last event that was looked at.
+        assertTrue(figure(node(1), "link_payloads_total") - crossed <= 4 * (ids.size() + SHARDS));
+        try (Follower follower = Follower.of(NODES.get(2).url(), "searched", "tail=2&" + filter)) {
+            follower.await("caught_up");
+            assertEquals(ids.subList(1, 3), follower.ids().stream().sorted().toList());
+            String live = post(node(0), "searched/events", "5").json().getString("last");
+            assertEquals(live, follower.awaitEvents(3).get(2).getString("id"));
+        }
     }
 
     @Test

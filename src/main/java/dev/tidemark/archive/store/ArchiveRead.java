@@ -9,11 +9,13 @@ import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Makes one page of an archive. One thread. */
 final class ArchiveRead {
@@ -44,17 +46,19 @@ final class ArchiveRead {
     }
 
     /** Reads forward, see {@link ArchiveReader#read}. */
-    ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax) {
+    ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position limit = Position.min(through, lease.view().readableThrough());
         if (!limit.isAfter(after)) {
             return empty(generation, stripe);
         }
-        ChunkBuilder events = new ChunkBuilder(
-                generation,
-                stripe,
-                Math.max(1, Math.min(eventsMax, EVENTS_AT_FIRST)),
-                Math.max(1, Math.min(bytesMax, SLAB_AT_FIRST)));
-        ForwardPage page = new ForwardPage(events, after, limit, eventsMax, bytesMax, lease::loss);
+        ChunkBuilder events = sieve != null
+                ? new ChunkBuilder(generation, stripe)
+                : new ChunkBuilder(
+                        generation,
+                        stripe,
+                        Math.max(1, Math.min(eventsMax, EVENTS_AT_FIRST)),
+                        Math.max(1, Math.min(bytesMax, SLAB_AT_FIRST)));
+        ForwardPage page = new ForwardPage(events, after, limit, eventsMax, bytesMax, lease::loss, sieve);
         return new ForwardRead(lease, page, after).page();
     }
 
@@ -62,7 +66,7 @@ final class ArchiveRead {
      * Reads in reverse, see {@link ArchiveReader#readReverse}: searches backwards for the oldest event of the page, then reads the page
      * forward.
      */
-    ArchivePage reverse(Position before, Position from, int eventsMax, int bytesMax) {
+    ArchivePage reverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position end = Position.min(before, lease.view().readableThrough().next());
         if (!end.isAfter(from)) {
             return empty(generation, stripe);
@@ -70,7 +74,7 @@ final class ArchiveRead {
         PageStart start = new PageStart(end, from, eventsMax, bytesMax);
         search(start, end);
         Position first = start.first();
-        ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE);
+        ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());
     }
 
@@ -80,8 +84,9 @@ final class ArchiveRead {
         List<Gap> widened = new ArrayList<>();
         for (Gap gap : damaged) {
             if (fileStart != null && gap.to().isAfter(fileStart)) {
-                Chunk before = reverse(gap.from().next(), Position.ZERO, 1, 1).events();
-                Chunk behind = forward(gap.to(), Position.MAX, 1, 1).events();
+                Chunk before =
+                        reverse(gap.from().next(), Position.ZERO, 1, 1, null).events();
+                Chunk behind = forward(gap.to(), Position.MAX, 1, 1, null).events();
                 widened.add(new Gap(
                         before.count() == 0 ? Position.ZERO : before.last(),
                         behind.count() == 0

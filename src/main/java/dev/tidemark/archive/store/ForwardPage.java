@@ -6,12 +6,14 @@ import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects one page of an archive from excerpts in rising order, wherever they were read. Each hole is told as a gap: waypoints and the end
@@ -24,6 +26,7 @@ public final class ForwardPage {
     private final int bytesMax;
     private final Function<Excerpt, Gap> losses;
 
+    private final @Nullable Sieve sieve;
     private final ChunkBuilder events;
     private final List<Gap> gaps = new ArrayList<>();
     private long bytes;
@@ -39,6 +42,7 @@ public final class ForwardPage {
      * @param events takes the events with {@code after < id <= limit}
      * @param limit at most W
      * @param losses gives the gap that a record of lost events tells
+     * @param sieve leaves out events of blocks before they are rendered; null to give all
      */
     public ForwardPage(
             ChunkBuilder events,
@@ -46,13 +50,15 @@ public final class ForwardPage {
             Position limit,
             int eventsMax,
             int bytesMax,
-            Function<Excerpt, Gap> losses) {
+            Function<Excerpt, Gap> losses,
+            @Nullable Sieve sieve) {
         this.events = events;
         this.after = after;
         this.limit = limit;
         this.eventsMax = eventsMax;
         this.bytesMax = bytesMax;
         this.losses = losses;
+        this.sieve = sieve;
         seen = after;
     }
 
@@ -128,6 +134,10 @@ public final class ForwardPage {
             return;
         }
         BlockRows rows = excerpt.rows(block);
+        if (sieve != null) {
+            sift(rows, sieve);
+            return;
+        }
         for (int i = rows.firstAfter(seen); i < rows.count() && !done; i++) {
             Position id = rows.id(i);
             if (id.isAfter(limit)) {
@@ -138,6 +148,24 @@ public final class ForwardPage {
                 seen = id;
             }
         }
+    }
+
+    /** Takes the events of a block that pass, the page's first one, and the last one that was looked at. */
+    private void sift(BlockRows rows, Sieve by) {
+        int end = rows.block().last().isAfter(limit) ? rows.firstAfter(limit) : rows.count();
+        int last = -1;
+        for (int i = rows.firstAfter(seen); i < end && hasRoom(); i++) {
+            long weight = ArchivePage.weight(rows.type(i), rows.payloadLength(i));
+            bytes += weight;
+            if (i == end - 1 || bytes >= bytesMax || events.isEmpty() || rows.passes(by, i)) {
+                rows.addTo(events, i);
+                last = i;
+            } else {
+                by.skip(1, weight);
+            }
+        }
+        seen = last < 0 ? seen : rows.id(last);
+        done |= end < rows.count();
     }
 
     /** False if the page is full. Then it ends here, and the range goes on behind it. */

@@ -20,6 +20,7 @@ import dev.tidemark.archive.queue.Preallocation;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The archive of one stream's incarnation on disk.
@@ -280,12 +282,22 @@ public final class StreamArchive implements ArchiveAppender {
 
     @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
-        return page(after, through, read -> read.forward(after, through, eventsMax, bytesMax));
+        return read(after, through, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return page(after, through, read -> read.forward(after, through, eventsMax, bytesMax, sieve));
     }
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return page(from.previous(), before.previous(), read -> read.reverse(before, from, eventsMax, bytesMax));
+        return readReverse(before, from, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return page(from.previous(), before.previous(), read -> read.reverse(before, from, eventsMax, bytesMax, sieve));
     }
 
     /**

@@ -4,10 +4,13 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.EventJson;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -204,6 +207,12 @@ public final class Chunk {
     /** Length of that cursor. */
     public int cursorLength(int i) {
         return EventJson.cursorLength(columns.slab, columns.jsonStart[i]);
+    }
+
+    /** The cursor behind an event, as its JSON object names it. */
+    public Cursor cursor(int i) {
+        String text = new String(columns.slab, cursorAt(i), cursorLength(i), StandardCharsets.US_ASCII);
+        return Objects.requireNonNull(Cursor.parseOrNull(text), text);
     }
 
     public Slice slice() {

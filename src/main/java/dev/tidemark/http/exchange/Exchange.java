@@ -61,7 +61,7 @@ public final class Exchange {
     /** True if the answer is compressed for a client that asks, unless it is small or a subscription. */
     public boolean compressible;
 
-    private final HttpEdge edge;
+    final HttpEdge edge;
     private final Thread eventLoop = Thread.currentThread();
     private final Context context = Vertx.currentContext();
 
@@ -146,7 +146,7 @@ public final class Exchange {
         }
     }
 
-    long nowNs() {
+    public long nowNs() {
         return edge.clock.monotonicNs();
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.http.follow;
 
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.Backend;
@@ -10,11 +11,14 @@ import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.search.SharedSieves;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.http.impl.HttpUtils;
 import java.net.URI;
@@ -29,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 /** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and keeps those of this event loop. */
 public final class FollowRoutes {
     private static final List<String> WEB_SOCKET =
-            List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat", "member");
+            List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat", "member", "filter");
     private static final List<String> EVENT_STREAM =
-            List.of("after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member");
+            List.of("after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member", "filter");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
     /** Followers have their turn with one in so many ticks, so that thousands of idle ones cost little. */
@@ -45,6 +49,7 @@ public final class FollowRoutes {
     private final HttpOptions options;
     private final Clock clock;
     private final SharedEncoding shared = new SharedEncoding(figures);
+    private final SharedSieves sieves = new SharedSieves();
     private final Set<FollowSession> followers = new HashSet<>();
     private int ticks;
     private boolean stopping;
@@ -140,11 +145,23 @@ public final class FollowRoutes {
             long heartbeatMs = 1_000 * parameters.number("heartbeat", 0, 1, HEARTBEAT_SECONDS_MAX);
             session.heartbeatMs = heartbeatMs == 0 ? options.timeouts().heartbeatMs() : heartbeatMs;
             session.batch = parameters.flag("batch", false);
+            Filter filter = parameters.filter();
             if (stopping) {
                 session.end(STOPPING);
-            } else {
-                session.start(backend.of(name, parameters).reads().subscribe(name, request, session));
+                return;
             }
+            Reads reads = backend.of(name, parameters).reads();
+            if (filter == null) {
+                session.start(reads.subscribe(name, request, session));
+                return;
+            }
+            limits.filters.join(name, filter.text());
+            session.whenOver = () -> {
+                limits.unsubscribe(client);
+                limits.filters.leave(name, filter.text());
+            };
+            session.start(Searcher.search(exchange, reads, name, filter, () -> !session.isOver())
+                    .subscribe(request, options.limits().pageBytesMax(), sieves, session));
         } catch (RuntimeException e) {
             session.fail(e, null);
         }
@@ -174,6 +191,7 @@ public final class FollowRoutes {
     public void tick(long nowNs) {
         // Encoded events are for followers that ask in the same moment. Don't keep memory that others may need.
         shared.clear();
+        sieves.clear();
         ticks++;
         if (ticks % TICKS_A_TURN != 0) {
             return;

@@ -14,10 +14,12 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.http.json.SearchJson;
 import dev.tidemark.read.Seam;
-import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.search.FoundTail;
+import dev.tidemark.search.SearchSubscriber;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * One follower. Turns the calls of a subscription into messages, and sends heartbeats in silence. The same for WebSocket and event streams.
  * Used on the connection's event loop.
  */
-final class FollowSession implements Subscriber {
+final class FollowSession implements SearchSubscriber {
     private static final long RETRY_MS_MIN = 500;
     private static final long RETRY_MS_MAX = 5_000;
     /** Interval of heartbeats for a client that has closed its sending side. If nobody is there any more, the second heartbeat fails. */
@@ -44,6 +46,9 @@ final class FollowSession implements Subscriber {
 
     private long lastWriteNs;
     private @Nullable Subscription subscription;
+    /** The result of the search for the first events, until the hello has told it. */
+    private @Nullable FoundTail searched;
+
     private boolean greeted;
     private Generation generation = new Generation(1);
     private boolean caughtUp;
@@ -71,6 +76,11 @@ final class FollowSession implements Subscriber {
     // ---- calls from the subscription
 
     @Override
+    public void searched(FoundTail tail) {
+        searched = tail;
+    }
+
+    @Override
     public void hello(StreamId stream, Cursor cursor, Seam seam) {
         greeted = true;
         generation = stream.generation();
@@ -79,8 +89,13 @@ final class FollowSession implements Subscriber {
         json.string(stream.name().value());
         json.ascii(",\"generation\":\"" + stream.generation());
         json.ascii("\",\"session\":\"" + session);
-        json.ascii("\",\"cursor\":\"" + cursor);
-        send("hello", json.ascii("\",\"seam\":").seam(seam).ascii("}"), cursor);
+        json.ascii("\",\"cursor\":\"" + cursor + "\"");
+        if (searched != null) {
+            json.ascii(",\"complete\":").bool(searched.tail().complete());
+            SearchJson.stop(searched, json);
+            searched = null;
+        }
+        send("hello", json.ascii(",\"seam\":").seam(seam).ascii("}"), cursor);
     }
 
     @Override

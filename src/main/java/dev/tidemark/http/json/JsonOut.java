@@ -13,6 +13,7 @@ import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,6 +195,17 @@ public final class JsonOut {
         if (needed > bytes.length) {
             bytes = Arrays.copyOf(bytes, (int) Math.max(needed, Math.min(bytes.length * 2L, LENGTH_MAX)));
         }
+    }
+
+    /** Writes a list of gaps as a further field. */
+    @CanIgnoreReturnValue
+    JsonOut gaps(Generation generation, List<Gap> gaps) {
+        String separator = ",\"gaps\":[{";
+        for (Gap gap : gaps) {
+            ascii(separator).gap(generation, gap, null).ascii("}");
+            separator = ",{";
+        }
+        return ascii(gaps.isEmpty() ? ",\"gaps\":[]" : "]");
     }
 
     /** The backing array, of which the first {@link #length} bytes count. Write nothing into this object while the array is in use. */

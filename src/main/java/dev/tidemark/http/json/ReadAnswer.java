@@ -1,6 +1,8 @@
 package dev.tidemark.http.json;
 
 import dev.tidemark.access.Right;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -9,11 +11,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Reads.Scan;
 import dev.tidemark.read.Seam;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -26,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>While the live log can't be read, an answer ends where the live log begins, and says that it isn't complete. If such an answer would
  * be empty, the request is refused instead, and the client is told when to try again. Otherwise the client would ask for the next page at
  * once, for ever.
+ *
+ * <p>With a filter, a JSON page also ends when enough was looked at. NDJSON goes through the whole range, with heartbeats in silence.
  */
 public final class ReadAnswer {
     /** Approximate size of a page that is read. */
@@ -37,6 +43,11 @@ public final class ReadAnswer {
     private static final int PULL_EVENTS = 8_192;
     /** Room for what usually stands around the events of a page. */
     private static final int FRAME_BYTES = 1 << 10;
+
+    /** Silence after which a search writes a heartbeat. */
+    private static final long HEARTBEAT_NS = 5_000_000_000L;
+    /** The same for a client that has closed its sending side. If nobody is there any more, the second heartbeat fails. */
+    private static final long LEAVING_HEARTBEAT_NS = 100_000_000;
 
     private final Exchange exchange;
     private final Reads reads;
@@ -54,6 +65,11 @@ public final class ReadAnswer {
     private boolean complete = true;
     private long bytes;
     private int pullBytes;
+
+    private boolean filtered;
+    private long searchedEvents;
+    private long skippedBytes;
+    private long lastLineNs;
 
     public ReadAnswer(
             Exchange exchange,
@@ -75,9 +91,15 @@ public final class ReadAnswer {
     }
 
     /** @param hint tells the client at the end that the request probably doesn't say what was meant; may be null */
-    public void start(@Nullable String hint) {
+    public void start(@Nullable Filter filter, @Nullable String hint) {
         this.hint = hint;
-        exchange.on(reads.scan(name, request), scan -> {
+        filtered = filter != null;
+        lastLineNs = exchange.nowNs();
+        Future<Scan> started = filter == null
+                ? reads.scan(name, request)
+                : Searcher.search(exchange, reads, name, filter, () -> !exchange.answered())
+                        .scan(request);
+        exchange.on(started, scan -> {
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);
             } else {
@@ -94,7 +116,7 @@ public final class ReadAnswer {
         exchange.caller().must(Right.READ, name);
         int bytesOfPage = Math.min(pullBytes, exchange.pieceBytes());
         pullBytes = Math.min(PULL_BYTES, bytesOfPage * PULL_GROWTH);
-        exchange.onResult(scan.next(PULL_EVENTS, Math.min(bytesOfPage, bytesMax - bytes)), page -> {
+        exchange.onResult(scan.next(PULL_EVENTS, Math.min(bytesOfPage, bytesMax - bytes - skippedBytes)), page -> {
             if (page.succeeded()) {
                 long pageBytes = EventWriter.arrayBytes(page.result().events());
                 exchange.inTurn(pageBytes, () -> take(scan, page.result(), pageBytes));
@@ -119,6 +141,8 @@ public final class ReadAnswer {
             writeEvents(page);
         }
         bytes += pageBytes;
+        skippedBytes += page.skipped().bytes();
+        searchedEvents += Slice.count(page.events()) + page.skipped().events();
         complete &= page.complete();
         // A descending read can lack only events above its start, so the end that it has reached is the real one.
         boolean reached = page.end() && page.bounded() && (page.complete() || request.descending());
@@ -128,9 +152,17 @@ public final class ReadAnswer {
                             "the newest events of stream '" + name + "' can't be read now; try again with this cursor")
                     .with("cursor", page.cursor().toString());
         }
-        if (page.end() || !page.complete() || bytes >= bytesMax) {
+        if (!reached && jumpsOverEvents(page)) {
+            throw new Problem(
+                    Problem.Kind.UNAVAILABLE,
+                    "the events of stream '" + name + "' just before this position can't be read now; try again");
+        }
+        if (page.end() || !page.complete() || bytes + skippedBytes >= bytesMax) {
             finish(reached);
+        } else if (lines && filtered && out.length() == 0) {
+            searchOn(scan, page.cursor());
         } else if (lines || out.length() >= exchange.pieceBytes()) {
+            lastLineNs = exchange.nowNs();
             JsonOut piece = out;
             // Hold nothing while the client takes its time.
             out = new JsonOut(0);
@@ -138,6 +170,31 @@ public final class ReadAnswer {
         } else {
             exchange.later(() -> pull(scan));
         }
+    }
+
+    /** Goes on after a page without a line. Only a write shows whether a client that has closed its sending side is still there. */
+    private void searchOn(Scan scan, Cursor reached) {
+        out = new JsonOut(0);
+        boolean leaving = exchange.peer.intake.inputEnded;
+        if (exchange.nowNs() - lastLineNs < (leaving ? LEAVING_HEARTBEAT_NS : HEARTBEAT_NS) || !(control || leaving)) {
+            exchange.later(() -> pull(scan));
+        } else if (control) {
+            lastLineNs = exchange.nowNs();
+            JsonOut heartbeat = new JsonOut(128).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + reached + "\"");
+            SearchJson.searched(searchedEvents, reached, heartbeat);
+            exchange.piece(form, heartbeat.ascii("}\n"), () -> pull(scan));
+        } else {
+            exchange.peer.close();
+        }
+    }
+
+    /**
+     * True if a JSON page that continues a descending read begins below a part that is away. No page but the last is complete, so its client
+     * couldn't tell.
+     */
+    private boolean jumpsOverEvents(ReadPage page) {
+        boolean endsAtThatPart = page.end() && Slice.count(page.events()) < request.limit();
+        return !lines && request.descending() && request.before() != null && !page.complete() && !endsAtThatPart;
     }
 
     /** True if the answer has neither an event nor a gap so far. */
@@ -178,7 +235,11 @@ public final class ReadAnswer {
         out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete);
     }
 
-    private static void close(@Nullable String hint, JsonOut out) {
+    /** Ends the object that ends the answer. */
+    private void close() {
+        if (filtered) {
+            SearchJson.searched(searchedEvents, cursor, out);
+        }
         if (hint != null) {
             out.ascii(",\"hint\":").string(hint);
         }
@@ -206,14 +267,9 @@ public final class ReadAnswer {
         out.ascii("],\"next\":").ascii(next == null ? "null" : "\"" + next + "\"");
         // A page before the last one never looks like the end.
         out.ascii(",\"complete\":").bool(complete && next == null);
-        String separator = ",\"gaps\":[{";
-        for (Gap gap : gaps) {
-            out.ascii(separator).gap(generation, gap, null).ascii("}");
-            separator = ",{";
-        }
-        out.ascii(gaps.isEmpty() ? ",\"gaps\":[]" : "]");
+        out.gaps(generation, gaps);
         out.ascii(",\"seam\":").seam(seam);
-        close(hint, out);
+        close();
     }
 
     // ---- the end
@@ -223,7 +279,7 @@ public final class ReadAnswer {
         if (lines) {
             if (control) {
                 endFields(reached, complete, out);
-                close(hint, out);
+                close();
             }
             exchange.last(form, out);
         } else {

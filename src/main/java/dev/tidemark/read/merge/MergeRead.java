@@ -185,6 +185,7 @@ public final class MergeRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         Position end = Position.min(through, source.watermark());
+        long skippedBefore = source.skippedBytes();
         return source.archived(position, end, page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
                     if (!source.removed(position, through).isEmpty()) {
@@ -196,6 +197,7 @@ public final class MergeRead implements PagedRead {
                         return Future.failedFuture(noProgress(position));
                     }
                     source.gave(Place.ARCHIVE, archived.events().count());
+                    page.skip(source.skippedBytes() - skippedBefore);
                     page.announce(archived.gaps());
                     page.addAll(start.unseen(List.of(archived.events().slice())));
                     page.announce(pass(last));

@@ -48,6 +48,11 @@ final class PageBuilder {
         }
     }
 
+    /** Notes bytes that a filter has left out. They take room as if they were given, so that a page ends in time. */
+    void skip(long bytes) {
+        bytesRoom -= bytes;
+    }
+
     void addAll(List<Slice> slices) {
         slices.forEach(this::add);
     }

@@ -193,6 +193,7 @@ public final class ReverseRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         Position from = Position.max(after, source.removedThrough());
+        long skippedBefore = source.skippedBytes();
         return source.archivedReverse(before, from.next(), page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
                     given = lowestOf(archived);
@@ -201,6 +202,7 @@ public final class ReverseRead implements PagedRead {
                     }
                     Position next = archived.more() ? given : after.next();
                     source.gave(Place.ARCHIVE, archived.events().count());
+                    page.skip(source.skippedBytes() - skippedBefore);
                     page.announce(archived.gaps());
                     page.announce(source.lossAtStart(Position.max(next.previous(), from), before.previous()));
                     page.add(archived.events().slice());

@@ -3,6 +3,9 @@ package dev.tidemark.read.merge;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -40,6 +43,7 @@ public class StreamSource {
     private final Workers farWorkers;
 
     private @Nullable ReadFigures figures;
+    private @Nullable Sieve sieve;
     private boolean catchingUp;
     private Clock clock = Clock.system();
     /** Time at which the request came; 0 if it has events already, or isn't timed. */
@@ -66,6 +70,20 @@ public class StreamSource {
             clock = timer;
             requestedNs = timer.monotonicNs();
         }
+    }
+
+    /** Lets the archive leave out events that don't match. Only for a reader that makes one call at a time. */
+    public void thinBy(Filter filter) {
+        sieve = new Sieve(filter);
+    }
+
+    /** Bytes that the archive has left out since {@link #takeSkipped}. */
+    long skippedBytes() {
+        return sieve == null ? 0 : sieve.skippedBytes();
+    }
+
+    Skipped takeSkipped() {
+        return sieve == null ? Skipped.NONE : sieve.takeSkipped();
     }
 
     /** Notes that the key of this adopted stream has entries which weren't taken in yet. A range that goes up to them isn't complete. */
@@ -229,12 +247,14 @@ public class StreamSource {
     }
 
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {
-        return on(archive.isFar(after), () -> archive.read(after, through, eventsMax, toInt(bytesMax)))
+        return on(archive.isFar(after), () -> archive.read(after, through, eventsMax, toInt(bytesMax), sieve))
                 .map(this::besidesStart);
     }
 
     Future<ArchivePage> archivedReverse(Position before, Position from, int eventsMax, long bytesMax) {
-        return on(archive.isFar(before, from), () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax)))
+        return on(
+                        archive.isFar(before, from),
+                        () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax), sieve))
                 .map(this::besidesStart);
     }
 

@@ -186,6 +186,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Greatest number of subscriptions of one client: a token, or an address where there are no tokens. */
     public static final ConfigurationKey<Integer> LIMITS_SUBSCRIPTIONS =
             key("limits.subscriptions", ValueForm.count(1, 10_000_000), "10000");
+
+    public static final ConfigurationKey<Integer> LIMITS_FILTERS =
+            key("limits.filters", ValueForm.count(1, 100_000), "256");
     /** Bytes of requests and answers that one client may cause in a second. */
     public static final ConfigurationKey<Long> LIMITS_BYTES_PER_SECOND =
             key("limits.bytes_per_second", ValueForm.sizeOrNone("1KiB", "1TiB"), "none");

@@ -68,6 +68,7 @@ public final class ProcessMetrics {
                 "tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.archivedAcks), "ack", "archived");
         answers(out);
         followers(out);
+        searches(out);
         out.append(registry.scrape());
     }
 
@@ -109,6 +110,17 @@ public final class ProcessMetrics {
                 "tidemark_delivery_lag_seconds",
                 "Time from an event's arrival until a subscriber at the tail is given the event",
                 ofEdges(edge -> edge.followFigures().lag));
+    }
+
+    private void searches(Scrape out) {
+        out.counter(
+                "tidemark_filter_searched_events",
+                "Events that filters have looked at",
+                edges.stream().mapToLong(edge -> edge.searchFigures.searched()).sum());
+        out.counter(
+                "tidemark_filter_given_events",
+                "Events that filters have let through",
+                edges.stream().mapToLong(edge -> edge.searchFigures.given()).sum());
     }
 
     private long sum(ToLongFunction<FollowFigures> figure) {

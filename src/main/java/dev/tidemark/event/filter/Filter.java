@@ -1,0 +1,38 @@
+package dev.tidemark.event.filter;
+
+import dev.tidemark.event.chunk.Slice;
+import java.util.List;
+
+/** A condition on an event's payload. A filter never fails on an event. Immutable. */
+public final class Filter {
+    final Condition condition;
+    final PathTree paths;
+
+    private final String text;
+
+    Filter(String text, Condition condition, PathTree paths) {
+        this.text = text;
+        this.condition = condition;
+        this.paths = paths;
+    }
+
+    /** @throws dev.tidemark.event.id.Problem bad request, with the place, the cause and an example */
+    public static Filter parse(String text) {
+        return new FilterParser(text).filter();
+    }
+
+    /** The filter as it was written. */
+    public String text() {
+        return text;
+    }
+
+    /** The runs of events that match. Nothing is copied. For many calls on one thread, a {@link Sieve} makes less garbage. */
+    public List<Slice> keep(List<Slice> events) {
+        return new Sieve(this).keep(events);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

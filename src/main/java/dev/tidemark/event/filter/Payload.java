@@ -1,0 +1,163 @@
+package dev.tidemark.event.filter;
+
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.chunk.ByteScan;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The payload that a filter is looking at. One walk finds all paths of the filter, when the first one is asked for. A text payload is one
+ * string, and a binary one has no value. One thread.
+ */
+final class Payload {
+    private static final byte[] NOTHING = {};
+    private static final int MISSING = -1;
+
+    private enum Form {
+        UNSEEN,
+        JSON,
+        TEXT,
+        BINARY
+    }
+
+    private final PathTree root;
+    // The place of each step's value, by the step's number.
+    private final int[] starts;
+    private final int[] ends;
+
+    private final Value value = new Value();
+
+    private String type = ContentType.JSON;
+    private byte[] bytes = NOTHING;
+    private int from;
+    private int to;
+    private Form form = Form.UNSEEN;
+
+    Payload(PathTree root) {
+        this.root = root;
+        starts = new int[root.end];
+        ends = new int[root.end];
+    }
+
+    void load(String ofType, byte[] source, int start, int end) {
+        type = ofType;
+        bytes = source;
+        from = start;
+        to = end;
+        form = Form.UNSEEN;
+    }
+
+    /** Lets go of the bytes, which may be a large chunk's. */
+    void unload() {
+        bytes = NOTHING;
+        value.setNothing();
+    }
+
+    boolean has(PathTree path) {
+        Form seen = look();
+        return seen == Form.JSON ? starts[path.number] != MISSING : seen == Form.TEXT && path.number == 0;
+    }
+
+    Value at(PathTree path) {
+        if (!has(path)) {
+            value.setNothing();
+        } else if (form == Form.TEXT) {
+            value.setText(bytes, from, to);
+        } else {
+            value.setJson(bytes, starts[path.number], ends[path.number]);
+        }
+        return value;
+    }
+
+    Value numberAt(PathTree path) {
+        at(path).keepNumber();
+        return value;
+    }
+
+    /** The bytes of any payload, as a string. */
+    Value text() {
+        value.setText(bytes, from, to);
+        return value;
+    }
+
+    private Form look() {
+        if (form == Form.UNSEEN) {
+            if (ContentType.isJson(type)) {
+                form = Form.JSON;
+                int unused = walk(root, JsonBytes.next(bytes, from, to));
+            } else {
+                form = ContentType.isText(type) && ByteScan.isUtf8(bytes, from, to) ? Form.TEXT : Form.BINARY;
+            }
+        }
+        return form;
+    }
+
+    /** Notes the value of a step and of all that follow it. Returns the place behind the value. */
+    private int walk(PathTree step, int start) {
+        // If a name repeats, nothing of its earlier value counts.
+        for (int i = step.number + 1; i < step.end; i++) {
+            starts[i] = MISSING;
+        }
+        byte first = start < to ? bytes[start] : 0;
+        int end;
+        if (first == '{' && step.byName.length > 0) {
+            end = members(step.byName, start);
+        } else if (first == '[' && step.byIndex.length > 0) {
+            end = elements(step, start);
+        } else {
+            end = JsonBytes.behindValue(bytes, start, to);
+        }
+        starts[step.number] = start < to ? start : MISSING;
+        ends[step.number] = end;
+        return end;
+    }
+
+    private int members(PathTree[] steps, int start) {
+        byte[] json = bytes;
+        int at = JsonBytes.next(json, start + 1, to);
+        while (at < to && json[at] == '"') {
+            int nameEnd = ByteScan.quoteOrBackslash(json, at + 1, to);
+            PathTree wanted;
+            int behindName;
+            if (nameEnd < to && json[nameEnd] == '"') {
+                wanted = named(steps, json, at + 1, nameEnd);
+                behindName = nameEnd + 1;
+            } else {
+                behindName = JsonBytes.behindString(json, nameEnd, to);
+                value.setJson(json, at, behindName);
+                wanted = named(steps, value.bytes, value.from, value.to);
+            }
+            at = JsonBytes.next(json, behindName, to);
+            at = JsonBytes.next(json, wanted == null ? JsonBytes.behindValue(json, at, to) : walk(wanted, at), to);
+        }
+        return Math.min(to, at + 1);
+    }
+
+    private static @Nullable PathTree named(PathTree[] steps, byte[] name, int start, int end) {
+        for (PathTree step : steps) {
+            if (step.name.length == end - start && Arrays.equals(step.name, 0, end - start, name, start, end)) {
+                return step;
+            }
+        }
+        return null;
+    }
+
+    private int elements(PathTree array, int start) {
+        int first = JsonBytes.next(bytes, start + 1, to);
+        int length = 0;
+        for (int at = first; array.countsFromEnd && JsonBytes.isInside(bytes, at, to); length++) {
+            at = JsonBytes.next(bytes, JsonBytes.behindValue(bytes, at, to), to);
+        }
+        int at = first;
+        for (int index = 0; JsonBytes.isInside(bytes, at, to); index++) {
+            int end = at;
+            for (PathTree step : array.byIndex) {
+                if (index == (step.index < 0 ? length + step.index : step.index)) {
+                    end = walk(step, at);
+                }
+            }
+            at = JsonBytes.next(bytes, end > at ? end : JsonBytes.behindValue(bytes, at, to), to);
+        }
+        return Math.min(to, at + 1);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.tidemark.http.exchange;
+
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.Reads;
+import dev.tidemark.search.Search;
+import java.util.function.BooleanSupplier;
+
+/** The client of a request, as a search sees it. */
+public final class Searcher implements Search.Client {
+    private final Exchange exchange;
+    private final BooleanSupplier isThere;
+
+    private Searcher(Exchange exchange, BooleanSupplier isThere) {
+        this.exchange = exchange;
+        this.isThere = isThere;
+    }
+
+    /** The search of a request. It stops when {@code isThere} says false. */
+    public static Search search(
+            Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
+        return new Search(reads, name, filter, new Searcher(exchange, isThere), exchange.edge.searchFigures);
+    }
+
+    @Override
+    public void later(Runnable step) {
+        exchange.later(step);
+    }
+
+    @Override
+    public boolean isThere() {
+        return isThere.getAsBoolean();
+    }
+
+    @Override
+    public void skipped(long bytes) {
+        if (exchange.countsBytes()) {
+            exchange.edge.limits.used(exchange.client(), bytes);
+        }
+    }
+}

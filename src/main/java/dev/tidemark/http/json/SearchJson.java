@@ -1,0 +1,36 @@
+package dev.tidemark.http.json;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.search.FoundTail;
+import org.jspecify.annotations.Nullable;
+
+/** The fields that only answers with a filter have. */
+public final class SearchJson {
+    private SearchJson() {}
+
+    /**
+     * Writes how far a search has come.
+     *
+     * @param reached the place up to which the search has looked; null for none
+     */
+    static void searched(long events, @Nullable Cursor reached, JsonOut out) {
+        out.ascii(",\"searched\":{\"events\":").number(events);
+        if (reached != null && reached.position().hasTime()) {
+            out.ascii(",\"at\":").number(reached.position().ms());
+        }
+        out.ascii("}");
+    }
+
+    /** Writes where the search for a tail has stopped. */
+    public static void stop(FoundTail found, JsonOut out) {
+        Cursor next = found.next();
+        out.ascii(",\"next\":").ascii(next == null ? "null" : "\"" + next + "\"");
+        searched(found.searchedEvents(), next, out);
+    }
+
+    /** Writes all that a tail with a filter has more than others. */
+    public static void tail(FoundTail found, JsonOut out) {
+        stop(found, out);
+        out.gaps(found.tail().cursor().generation(), found.gaps());
+    }
+}

@@ -1,0 +1,219 @@
+package dev.tidemark.search;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.read.ReadProblems;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.TailAnswer;
+import io.vertx.core.AsyncResult;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands between a subscription and its subscriber, and passes on the events that match. The subscription moves on as it does without a
+ * filter, so its cursor tells how far it has looked.
+ *
+ * <p>To begin with a tail, a search finds the oldest of the newest N matches. The subscription then begins just below that one.
+ */
+final class FilteredSubscription implements Subscription, Subscriber {
+    private final Search search;
+    private final SharedSieves sieves;
+    private final SharedSieves.Shared sieve;
+    private final SearchSubscriber subscriber;
+
+    /** Null while the start is searched. */
+    private @Nullable Subscription all;
+    /**
+     * Matches below this position aren't among the newest N. A subscription can't begin above the frontier, so it may get them while it
+     * catches up.
+     */
+    private Position oldest = Position.ZERO;
+
+    private boolean paused;
+    private boolean closed;
+
+    FilteredSubscription(Search search, SharedSieves sieves, SearchSubscriber subscriber) {
+        this.search = search;
+        this.sieves = sieves;
+        this.subscriber = subscriber;
+        sieve = sieves.join(search);
+    }
+
+    void start(SubscribeRequest request, long bytesMax) {
+        if (request.tail() <= 0) {
+            follow(request);
+            return;
+        }
+        search.tail(request.tail(), request.view(), bytesMax)
+                .onComplete(found -> search.client().later(() -> found(request, found)));
+    }
+
+    private void found(SubscribeRequest request, AsyncResult<FoundTail> found) {
+        if (closed) {
+            return;
+        }
+        if (found.failed()) {
+            Problem problem = ReadProblems.ofSubscription(found.cause());
+            if (problem.kind() == Problem.Kind.UNAVAILABLE) {
+                interrupted(problem, NOWHERE);
+            } else {
+                closed(problem, NOWHERE);
+            }
+            return;
+        }
+        TailAnswer tail = found.result().tail();
+        Position start = tail.cursor().position();
+        if (!tail.events().isEmpty()) {
+            Position first = tail.events().get(0).first();
+            start = Position.min(start, EventId.lastBelow(first));
+            oldest = Slice.count(tail.events()) == request.tail() ? first : Position.ZERO;
+        }
+        for (Gap gap : found.result().gaps()) {
+            start = Position.min(start, gap.from());
+        }
+        subscriber.searched(found.result());
+        String after = new Cursor(tail.cursor().generation(), start).toString();
+        follow(new SubscribeRequest(after, -1, request.view(), request.closeOnGap(), request.slow()));
+    }
+
+    private void follow(SubscribeRequest request) {
+        Subscription started = search.reads().subscribe(search.name(), request, this);
+        all = started;
+        if (paused) {
+            started.pause();
+        }
+    }
+
+    // ---- calls from the subscription
+
+    @Override
+    public void hello(StreamId stream, Cursor cursor, Seam seam) {
+        subscriber.hello(stream, cursor, seam);
+    }
+
+    @Override
+    public void events(List<Slice> events) {
+        List<Slice> kept = sieve.keep(events, search.figures());
+        List<Slice> given = oldest.equals(Position.ZERO) ? kept : amongNewest(kept);
+        if (!given.isEmpty()) {
+            subscriber.events(given);
+        }
+    }
+
+    /** Provisional events come in any order, so each is looked at. */
+    private List<Slice> amongNewest(List<Slice> events) {
+        List<Slice> newest = new ArrayList<>();
+        for (Slice slice : events) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                if (!slice.chunk().position(i).isBefore(oldest)) {
+                    newest.add(new Slice(slice.chunk(), i, i + 1));
+                }
+            }
+        }
+        return newest;
+    }
+
+    @Override
+    public void caughtUp(Cursor cursor) {
+        oldest = Position.ZERO;
+        subscriber.caughtUp(cursor);
+    }
+
+    @Override
+    public void sealed(Position through) {
+        subscriber.sealed(through);
+    }
+
+    @Override
+    public void fellBehind(Cursor cursor) {
+        subscriber.fellBehind(cursor);
+    }
+
+    @Override
+    public void gap(Gap gap, Position earliest) {
+        // The ids of a stream that was made anew have nothing to do with those that were searched.
+        oldest = gap.reason() == Gap.Reason.RESET ? Position.ZERO : oldest;
+        subscriber.gap(gap, earliest);
+    }
+
+    @Override
+    public void closed(Problem problem, Cursor cursor) {
+        leave();
+        subscriber.closed(problem, cursor);
+    }
+
+    @Override
+    public void interrupted(Problem problem, Cursor cursor) {
+        leave();
+        subscriber.interrupted(problem, cursor);
+    }
+
+    @Override
+    public boolean writable() {
+        return subscriber.writable();
+    }
+
+    // ---- calls from the subscriber
+
+    @Override
+    public void drained() {
+        if (all != null) {
+            all.drained();
+        }
+    }
+
+    @Override
+    public void pause() {
+        paused = true;
+        if (all != null) {
+            all.pause();
+        }
+    }
+
+    @Override
+    public void resume() {
+        paused = false;
+        if (all != null) {
+            all.resume();
+        }
+    }
+
+    @Override
+    public Cursor cursor() {
+        return all == null ? NOWHERE : all.cursor();
+    }
+
+    @Override
+    public Seam seam() {
+        return all == null ? Seam.UNKNOWN : all.seam();
+    }
+
+    @Override
+    public boolean liveLogReachable() {
+        return all != null && all.liveLogReachable();
+    }
+
+    @Override
+    public void close() {
+        leave();
+        if (all != null) {
+            all.close();
+        }
+    }
+
+    private void leave() {
+        if (!closed) {
+            closed = true;
+            sieves.leave(search, sieve);
+        }
+    }
+}

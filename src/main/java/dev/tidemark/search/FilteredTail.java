@@ -1,0 +1,177 @@
+package dev.tidemark.search;
+
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the newest events that match, in three steps. A tail of no events names a position up to which order is final. A rising read from
+ * there gives the matches above, and the cursor behind all that it has looked at. A falling read finds the rest below. So a reader that goes
+ * on from the cursor neither misses an event nor gets one again, whatever arrives meanwhile.
+ */
+final class FilteredTail {
+    private final Search search;
+    private final int n;
+    private final View view;
+    private final long bytesMax;
+
+    /** The newest matches so far, each in a slice of its own. */
+    private final NavigableMap<Position, Slice> found = new TreeMap<>();
+
+    private final List<Gap> gaps = new ArrayList<>();
+    private long foundBytes;
+    /** True if a match was dropped because the answer would be too large. */
+    private boolean full;
+
+    private long searchedEvents;
+    private long searchedBytes;
+    private boolean complete = true;
+
+    FilteredTail(Search search, int n, View view, long bytesMax) {
+        this.search = search;
+        this.n = n;
+        this.view = view;
+        this.bytesMax = bytesMax;
+    }
+
+    Future<FoundTail> read() {
+        return search.reads().tail(search.name(), 0, view, bytesMax).compose(end -> {
+            if (n == 0) {
+                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0));
+            }
+            complete = end.complete();
+            Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
+            ReadRequest above =
+                    new ReadRequest(settled.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
+            return pages(above).compose(top -> below(settled).map(next -> answer(end, top.cursor(), next)));
+        });
+    }
+
+    /** Searches the final events. Gives the place at which the search has stopped early; null if it hasn't. */
+    private Future<@Nullable Cursor> below(Cursor settled) {
+        Generation generation = settled.generation();
+        if (full) {
+            return Future.succeededFuture(new Cursor(generation, found.firstKey()));
+        }
+        if (found.size() == n || settled.position().equals(Position.ZERO)) {
+            return Future.succeededFuture();
+        }
+        String before = new Cursor(generation, settled.position().next()).toString();
+        return pages(new ReadRequest(null, before, null, null, n - found.size(), true, view, true))
+                .map(last -> full
+                        ? new Cursor(generation, found.firstKey())
+                        : found.size() == n || last.bounded() ? null : last.cursor());
+    }
+
+    /** Takes the pages of a read, and gives the last one. */
+    private Future<ReadPage> pages(ReadRequest request) {
+        Promise<ReadPage> last = Promise.promise();
+        search.scan(request)
+                .recover(failure -> Future.failedFuture(retryable(failure)))
+                .onSuccess(scan -> pull(scan, request.descending(), last))
+                .onFailure(last::fail);
+        return last.future();
+    }
+
+    /** The client has named no cursor, so a refusal of the search's own one would only confuse. */
+    private Throwable retryable(Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Problem.Kind.GENERATION_CHANGED
+                ? new Problem(
+                        Problem.Kind.UNAVAILABLE,
+                        "stream '" + search.name() + "' was made anew during the search; try again")
+                : failure;
+    }
+
+    /** @param bounded false for the events that aren't final: all must be seen, because they come in any order */
+    private void pull(Reads.Scan scan, boolean bounded, Promise<ReadPage> last) {
+        if (!search.client().isThere()) {
+            last.fail(new Problem(Problem.Kind.UNAVAILABLE, "the client of the search has gone"));
+            return;
+        }
+        scan.next(Search.TURN_EVENTS, bounded ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES)
+                .onFailure(last::fail)
+                .onSuccess(page -> search.client().later(() -> {
+                    take(page);
+                    if (page.end() || (bounded && (full || searchedBytes >= bytesMax))) {
+                        last.complete(page);
+                    } else {
+                        pull(scan, bounded, last);
+                    }
+                }));
+    }
+
+    private void take(ReadPage page) {
+        complete &= page.complete();
+        gaps.addAll(page.gaps());
+        searchedEvents += Slice.count(page.events()) + page.skipped().events();
+        searchedBytes += page.searchedBytes();
+        for (Slice slice : page.events()) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                add(new Slice(slice.chunk(), i, i + 1));
+            }
+        }
+    }
+
+    private void add(Slice event) {
+        if (full && event.first().isBefore(found.firstKey())) {
+            return;
+        }
+        found.put(event.first(), event);
+        foundBytes += event.jsonBytes();
+        while (found.size() > n || (foundBytes > bytesMax && found.size() > 1)) {
+            full = found.size() <= n;
+            foundBytes -= found.pollFirstEntry().getValue().jsonBytes();
+        }
+    }
+
+    private FoundTail answer(TailAnswer end, Cursor cursor, @Nullable Cursor next) {
+        // Gaps below the oldest match hide none of the newest, once there are enough.
+        Position lowest = found.size() == n || full ? found.firstKey().previous() : Position.ZERO;
+        List<Gap> met = gaps.stream()
+                .filter(gap -> gap.to().isAfter(lowest) || !gap.from().isBefore(lowest))
+                .sorted(Comparator.comparing(Gap::from))
+                .toList();
+        boolean whole = complete && next == null && met.isEmpty();
+        return new FoundTail(
+                new TailAnswer(
+                        end.stream(), given(cursor, end.cursor().position()), whole, end.behind(), cursor, end.seam()),
+                met,
+                // A client that went on would take the result for whole.
+                complete ? next : null,
+                searchedEvents);
+    }
+
+    /**
+     * The matches in the order of their ids. The cursors of the rising read follow the order of arrival, so they are replaced. One that can't
+     * name its event's place names a lower one: a reader that goes on there gets some events again, and misses none.
+     */
+    private List<Slice> given(Cursor end, Position settled) {
+        List<Slice> events = new ArrayList<>(found.headMap(settled, true).values());
+        ChunkBuilder above = ChunkBuilder.inGivenOrder(end.generation(), 0, 0);
+        found.tailMap(settled, false).forEach((id, event) -> {
+            Cursor cursor = new Cursor(end.generation(), Position.min(id, end.position()));
+            above.addGiven(event.chunk(), event.from(), cursor.bytes(), id.isAfter(end.position()));
+        });
+        if (!above.isEmpty()) {
+            events.add(above.view().slice());
+        }
+        return events;
+    }
+}

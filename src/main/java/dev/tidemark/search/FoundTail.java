@@ -1,0 +1,18 @@
+package dev.tidemark.search;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.read.TailAnswer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The newest events that match.
+ *
+ * @param tail has the stream's end as its cursor. Complete only if no gap was met, and the search found all it wanted or reached the start
+ * @param gaps those between the oldest place that was looked at and the end, oldest first
+ * @param next the {@code before} with which a descending read goes on; null unless the search stopped early, and nothing was away
+ * @param searchedEvents number of events that were looked at
+ */
+public record FoundTail(
+        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents) {}

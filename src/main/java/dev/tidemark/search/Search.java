@@ -1,0 +1,62 @@
+package dev.tidemark.search;
+
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.View;
+import io.vertx.core.Future;
+
+/**
+ * The reads of one client in one stream, with one filter. A filter changes which events are given, and never ids, cursors, order or gaps.
+ * A cursor tells how far the search has looked. Used on the client's event loop.
+ */
+public record Search(Reads reads, StreamName name, Filter filter, Client client, SearchFigures figures) {
+    /** Most bytes of JSON that are filtered in one turn of an event loop, besides one event. */
+    static final int TURN_BYTES = 256 << 10;
+
+    static final int TURN_EVENTS = 8_192;
+
+    /** The one who waits for the result. */
+    public interface Client {
+        /** Runs a step on the client's event loop, after other work has had its turn. */
+        void later(Runnable step);
+
+        /** False once nobody would get the result. */
+        boolean isThere();
+
+        /** Counts bytes that were looked at and not sent. */
+        void skipped(long bytes);
+    }
+
+    /**
+     * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count all that is looked at, so a page may be
+     * empty.
+     */
+    public Future<Reads.Scan> scan(ReadRequest request) {
+        return reads.scan(name, request.thinnedBy(filter)).map(thinned -> new FilteredScan(this, thinned, request));
+    }
+
+    /**
+     * The newest {@code n} matches.
+     *
+     * @param bytesMax bytes of JSON after which the search of final events stops
+     */
+    public Future<FoundTail> tail(int n, View view, long bytesMax) {
+        return new FilteredTail(this, n, view, bytesMax).read();
+    }
+
+    /**
+     * Starts a subscription.
+     *
+     * @param bytesMax as for {@link #tail}, if the request begins with one
+     */
+    public Subscription subscribe(
+            SubscribeRequest request, long bytesMax, SharedSieves shared, SearchSubscriber subscriber) {
+        FilteredSubscription subscription = new FilteredSubscription(this, shared, subscriber);
+        subscription.start(request, bytesMax);
+        return subscription;
+    }
+}

@@ -1,0 +1,24 @@
+package dev.tidemark.search;
+
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts the events of reads, tails and subscriptions that have a filter. Any thread. */
+public final class SearchFigures {
+    private final LongAdder searched = new LongAdder();
+    private final LongAdder given = new LongAdder();
+
+    void count(long searchedEvents, long givenEvents) {
+        searched.add(searchedEvents);
+        given.add(givenEvents);
+    }
+
+    /** Events that filters have looked at. Followers that share a result count once. */
+    public long searched() {
+        return searched.sum();
+    }
+
+    /** Those of them that matched. */
+    public long given() {
+        return given.sum();
+    }
+}
