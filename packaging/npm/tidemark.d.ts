@@ -53,6 +53,35 @@ export interface ServerOptions {
 export interface ReadOptions extends ServerOptions {
   /** `sealed` leaves out events whose place isn't final yet. */
   view?: 'live' | 'sealed';
+  /** Only events whose payload matches, such as `@.level == "error" && @.ms > 500`. A tail then counts matches. */
+  filter?: string;
+}
+
+export interface TailOptions extends ReadOptions {
+  /** Get the newest events before this cursor, such as the `next` of a tail. The search then goes on to the stream's start if it must. */
+  before?: string;
+  /** Stops the request, and with it the server's search. */
+  signal?: AbortSignal;
+}
+
+/** How the search for the newest matches has ended. */
+export interface Search {
+  /** False if the search has stopped early or has met a gap, or if a part of the stream is away. */
+  complete: boolean;
+  /** If the search has stopped early, the cursor to go on from, as `before`. */
+  next: string | null;
+  /** The number of `events` that were looked at, and the time `at` which the search stands. */
+  searched: { events: number; at?: number };
+}
+
+/** `next`, `searched` and `gaps` are there with a filter. */
+export interface Tail<T = any> extends Partial<Search> {
+  /** Oldest first. */
+  events: TidemarkEvent<T>[];
+  complete: boolean;
+  /** The stream's end, for `after`. With `before`, the oldest place that was looked at. */
+  cursor: string;
+  gaps?: Omit<Gap, 'earliest'>[];
 }
 
 export interface FollowOptions extends ReadOptions {
@@ -71,6 +100,8 @@ export interface FollowOptions extends ReadOptions {
   transport?: 'websocket' | 'sse';
   /** Told when events are missing. By default, a warning in the console. */
   onGap?: (gap: Gap) => void;
+  /** With `filter` and `tail`: told before the first event. By default, a warning in the console if the search has stopped early. */
+  onSearched?: (search: Search) => void;
   /** `open`: history comes; `live`: it is all there; `waiting`: connects again soon; `ended`: never does. */
   onState?: (state: 'open' | 'live' | 'waiting' | 'ended', problem?: Problem) => void;
 }
@@ -107,4 +138,4 @@ export function append(stream: string, value: unknown, options?: AppendOptions):
 export function appendAll(stream: string, values: Iterable<unknown>, options?: AppendOptions): Promise<Appended>;
 
 /** Gets the newest events, oldest first. */
-export function tail<T = any>(stream: string, n?: number, options?: ReadOptions): Promise<{ events: TidemarkEvent<T>[]; complete: boolean; cursor: string }>;
+export function tail<T = any>(stream: string, n?: number, options?: TailOptions): Promise<Tail<T>>;

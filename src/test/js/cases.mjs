@@ -180,6 +180,40 @@ export async function onlyTheBadByteOfTextIsReplaced({ tail }, stream, { direct 
   same([event.raw, event.base64], ['caf\ufffd!', 'Y2Fm6SE=']);
 }
 
+export async function aFilterSurvivesCutsAndMovesTheCursor({ appendAll, follow, tail }, stream, { direct, cutting }) {
+  await appendAll(stream, numbers(900).map(n => ({ n, text: n % 3 === 0 ? 'ä+b&c %' : 'ä b' })), direct);
+  const filter = '@.text == "ä+b&c %"';
+  for (const transport of [undefined, 'sse']) {
+    const got = [];
+    const follower = watch(follow, stream, event => got.push(event.data.n), { ...cutting, transport, filter, after: 'earliest' });
+    await follower.reaches('live');
+    follower.subscription.close();
+    same([got, follower.seen.includes('waiting')], [numbers(300).map(n => 3 * n), true]);
+    same(follower.subscription.cursor, (await tail(stream, 1, direct)).cursor);
+
+    same((await watch(follow, stream, () => {}, { ...direct, transport, filter: '@.n = 1' }).reaches('ended')).position, 5);
+  }
+  same((await failureOf(tail(stream, 1, { ...direct, filter: '@.n = 1' }))).position, 5);
+}
+
+export async function aSearchThatStopsEarlySaysWhereToGoOn({ appendAll, follow, tail }, stream, { direct }) {
+  for (const from of [0, 100]) await appendAll(stream, numbers(100).map(n => [from + n, 'x'.repeat(100_000)]), direct);
+  const options = { ...direct, filter: '@[0] < 3 || @[0] == 198' };
+  const found = answer => [answer.events.map(event => event.data[0]), answer.complete, answer.next !== null, answer.gaps];
+  same(found(await tail(stream, 1, options)), [[198], true, false, []]);
+  const newest = await tail(stream, 3, options);
+  same(found(newest), [[198], false, true, []]);
+  same(found(await tail(stream, 2, { ...options, before: newest.next })), [[1, 2], true, false, []]);
+  same((await failureOf(tail(stream, 2, { ...options, before: newest.next, signal: AbortSignal.abort() }))).name, 'AbortError');
+
+  const told = [];
+  const onSearched = search => told.push([search.complete, search.next]);
+  const follower = watch(follow, stream, event => told.push(event.data[0]), { ...options, tail: 3, onSearched });
+  await follower.reaches('live');
+  follower.subscription.close();
+  same(told, [[false, newest.next], 198]);
+}
+
 // ---- only in a browser
 
 export async function theConsoleReplacesOnlyTheBadByteToo(library, stream, { direct }) {

@@ -43,6 +43,9 @@ const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
  * @param {object} [options]
  * @param {string} [options.after] begin after this cursor or event id; also `earliest`, or `latest`, which is the default
  * @param {number} [options.tail] begin with the newest so many events instead
+ * @param {string} [options.filter] only events whose payload matches, such as `@.level == "error"`; `tail` then counts matches
+ * @param {(search: {complete: boolean, next: string | null, searched: object}) => void} [options.onSearched] with `filter` and `tail`: told
+ *     before the first event how the search for the newest matches has ended; by default a warning in the console if it has stopped early
  * @param {boolean} [options.awaitHandler] wait for the promise of `onEvent` or `onGap` before the cursor moves and the next event comes. If
  *     the handler fails, the subscription ends with the cursor before that event, and `onState` gets the failure as the problem's `cause`
  * @param {boolean} [options.wait] wait for a stream that doesn't exist, and then begin with its first event
@@ -56,8 +59,9 @@ const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
  * @returns {{cursor: string | undefined, close: () => void}} `cursor` is the place to resume from, as `after`, on another day
  */
 export function follow(stream, onEvent, options = {}) {
-  const { tail, url, token, view, transport, awaitHandler, wait } = options;
+  const { tail, filter, url, token, view, transport, awaitHandler, wait } = options;
   const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
+  const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
   const onState = options.onState ?? ((state, problem) => {
     if (state === 'ended') console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
     else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
@@ -88,7 +92,7 @@ export function follow(stream, onEvent, options = {}) {
     const trySocket = socketsWork || (failures % 2 === 0 && typeof WebSocket === 'function');
     const bySocket = transport ? transport === 'websocket' : trySocket;
     const start = subscription.cursor ? { after: subscription.cursor } : { tail };
-    const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', { ...start, view });
+    const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', { ...start, view, filter });
     let heard = true;
     let answered = false;
     let problem;
@@ -141,6 +145,7 @@ export function follow(stream, onEvent, options = {}) {
     }
     move();
     if (handler) tell(handler, message);
+    if (type === 'hello' && message.searched) tell(onSearched, { complete: message.complete, next: message.next, searched: message.searched });
     if (state) tell(onState, state);
   }
 
@@ -201,17 +206,26 @@ export function appendAll(stream, values, options = {}) {
 /**
  * Gets the newest events, oldest first. To go on from there, follow the stream after the `cursor`.
  *
+ * With a `filter`, the server may stop before it has found `n` matches. The answer then isn't `complete`, and has `next`. A call with that
+ * as `before` finds the older matches, however long that takes. Its `cursor` is the oldest place that was looked at.
+ *
  * @param {string} stream
  * @param {number} [n]
- * @param {{url?: string, token?: string, view?: 'live' | 'sealed'}} [options]
- * @returns {Promise<{events: object[], complete: boolean, cursor: string, missing_members?: number[]}>}
+ * @param {{url?: string, token?: string, view?: 'live' | 'sealed', filter?: string, before?: string, signal?: AbortSignal}} [options]
+ * @returns {Promise<{events: object[], complete: boolean, cursor: string, missing_members?: number[], next?: string | null, gaps?: object[],
+ *     searched?: {events: number, at?: number}}>}
  */
-export async function tail(stream, n = 10, { url, token, view } = {}) {
-  const lines = { headers: { Accept: 'application/x-ndjson' } };
-  const answer = await ask(addressOf(url, stream, 'tail', { n, view }), token, lines);
-  const events = (await answer.text()).trimEnd().split('\n').map(parse);
-  const { complete, cursor, missing_members: missing } = events.pop();
-  return { events, complete, cursor, ...(missing && { missing_members: missing }) };
+export async function tail(stream, n = 10, { url, token, view, filter, before, signal } = {}) {
+  const address = before
+    ? addressOf(url, stream, 'events', { order: 'desc', before, limit: n, on_gap: 'continue', view, filter })
+    : addressOf(url, stream, 'tail', { n, view, filter });
+  const answer = await ask(address, token, { headers: { Accept: 'application/x-ndjson' }, signal });
+  const lines = (await answer.text()).trimEnd().split('\n').map(parse);
+  const { type, ...end } = lines.pop();
+  if (type !== 'end') throw Object.assign(new Error(end.detail ?? 'the answer was cut off'), type === 'error' && end);
+  if (!before) return { events: lines, ...end };
+  const gaps = lines.reverse().filter(line => line.type === 'gap');
+  return { events: lines.filter(line => !line.type), ...end, complete: end.complete && gaps.length === 0, next: null, gaps };
 }
 
 // ---- appends
@@ -397,6 +411,7 @@ const eventStreams = new Set();
 async function fetchUnlessStuck(address, request) {
   if (!globalThis.location) return fetch(address, request);
   const abort = new AbortController();
+  request.signal?.throwIfAborted();
   request.signal?.addEventListener('abort', () => abort.abort(request.signal.reason));
   const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
   const isSilent = () => fetch(new URL('../../../health/live', address), { signal: AbortSignal.timeout(STUCK_MS) })

@@ -43,7 +43,9 @@ class JavaScriptIT {
             "eachEventIsHandledOnceOverCutsAndRejections",
             "withoutAwaitHandlerNothingWaits",
             "aSlowHandlerHoldsNoLargeBacklog",
-            "onlyTheBadByteOfTextIsReplaced");
+            "onlyTheBadByteOfTextIsReplaced",
+            "aFilterSurvivesCutsAndMovesTheCursor",
+            "aSearchThatStopsEarlySaysWhereToGoOn");
     private static final List<String> IN_A_BROWSER =
             List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
 
