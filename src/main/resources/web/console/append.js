@@ -19,13 +19,21 @@ export class AppendForm {
     this.draw = draw;
   }
 
-  view() {
+  /** @param {{source: string, key: string}} [adopted] the origin of an adopted stream, which takes no appends */
+  view(adopted) {
+    const header = html`<header>
+      <h2>Append</h2>
+      <a class="close" href=${changed({ panel: '' })} aria-label="Close">×</a>
+    </header>`;
+    if (adopted) {
+      return html`<div class="card">
+        ${header}
+        <p>This stream is adopted. Its events are added in Redis, with <code>XADD</code> to the key <b>${adopted.key}</b> in ${adopted.source}.</p>
+      </div>`;
+    }
     const line = curl(this.path, '-H', quoted(`Content-Type: ${this.#type}`), '--data-binary', quoted(this.#payload));
     return html`<form class="card" aria-label="Append" @submit=${event => this.#append(event)}>
-      <header>
-        <h2>Append</h2>
-        <a class="close" href=${changed({ panel: '' })} aria-label="Close">×</a>
-      </header>
+      ${header}
       <label>Event
         <textarea
           rows="6" spellcheck="false" .value=${this.#payload} @input=${event => this.#set({ payload: event.target.value })}

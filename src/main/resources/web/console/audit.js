@@ -5,20 +5,24 @@ import { count, events } from './format.js';
 
 const sum = (stripes, name) => stripes.reduce((total, stripe) => total + stripe[name], 0);
 
-export function audited({ stripes, mismatches, archive_missing: missing }) {
-  const [counted, free, lost] = ['appended', 'void', 'lost'].map(name => sum(stripes, name));
+/**
+ * The stream's one total. The counts of archive and live log overlap, and the audit's count is older, so neither stands beside it.
+ *
+ * @param {{seam: {appended: number}, adopted?: object}} stream
+ * @param {{stripes: object[]} | null} audit
+ */
+export function total({ seam, adopted }, audit) {
   // A void number belongs to no event.
-  const appended = counted - free;
+  const number = Math.max(0, seam.appended - (audit ? sum(audit.stripes, 'void') : 0));
+  return html`<b>${events(number)}</b>${adopted ? '' : ' appended'}`;
+}
+
+export function audited({ stripes, mismatches, archive_missing: missing }) {
   if (mismatches !== 0) {
-    return html`<strong class="trouble">${events(Math.abs(mismatches))} of ${events(appended)} can’t be accounted for.</strong>`;
+    return html`<strong class="trouble">${events(Math.abs(mismatches))} can’t be accounted for</strong>`;
   }
   // A loss of unknown size counts as one event.
-  const gone = lost + missing;
-  const all =
-    appended === 1
-      ? 'The only event is accounted for'
-      : appended === 0
-        ? 'Nothing was appended yet'
-        : `All ${events(appended)} are accounted for`;
-  return html`${all}${gone > 0 ? html`; <strong class="trouble">at least ${count(gone)} ${gone === 1 ? 'is' : 'are'} lost</strong>` : ''}.`;
+  const gone = sum(stripes, 'lost') + missing;
+  const lost = html`; <strong class="trouble">at least ${count(gone)} ${gone === 1 ? 'is' : 'are'} lost</strong>`;
+  return html`every event is accounted for${gone > 0 ? lost : ''}`;
 }

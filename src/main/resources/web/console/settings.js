@@ -4,7 +4,8 @@ import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, streamPath } from './api.js';
 import { changed, go } from './place.js';
 
-const NAMES = {
+/** The settings by their names in the API and the documents, and what each means. */
+const MEANINGS = {
   live_max_events: 'Live log: most events',
   live_max_age: 'Live log: greatest age',
   live_max_bytes: 'Live log: greatest size',
@@ -25,8 +26,25 @@ const NAMES = {
   ignore_groups: 'But not these groups',
   ignore_idle: 'Nor groups idle for',
 };
+const CHOICES = { late: ['rescue', 'refuse'], roll: ['daily', 'hourly'], hold: ['true', 'false'], respect_groups: ['all', 'none'] };
 const FIXED = ['stripes', 'spread', 'roll'];
 const OF_ADOPTION = ['hold', 'respect_groups', 'ignore_groups', 'ignore_idle'];
+
+/**
+ * The control for a setting. An empty value resets the setting.
+ *
+ * @param {string} name
+ * @param {string | number} value
+ * @param {boolean} fixed
+ */
+function control(name, value, fixed) {
+  return name in CHOICES
+    ? html`<select name=${name} ?disabled=${fixed}>
+        ${CHOICES[name].map(choice => html`<option ?selected=${choice === value}>${choice}</option>`)}
+        <option value="">(default)</option>
+      </select>`
+    : html`<input name=${name} value=${value} ?disabled=${fixed} autocomplete="off" spellcheck="false">`;
+}
 
 export class SettingsForm {
   #said = null;
@@ -52,16 +70,20 @@ export class SettingsForm {
           <a class="close" href=${changed({ panel: '' })} aria-label="Close">×</a>
         </header>
         <p class="quiet">An empty field goes back to the server’s default.</p>
-        ${Object.keys(NAMES)
+        ${Object.keys(MEANINGS)
           .filter(name => name in settings)
           .map(
-            name => html`<label title=${name}>${NAMES[name]}
-              <input name=${name} value=${settings[name]} ?disabled=${isFixed(name)} autocomplete="off" spellcheck="false"></label>`,
+            name => html`<label>
+              <span><code>${name}</code> <small>${MEANINGS[name]}${isFixed(name) ? '; fixed at creation' : ''}</small></span>
+              ${control(name, settings[name], isFixed(name))}
+            </label>`,
           )}
-        <p class=${this.#refused ? 'trouble' : 'quiet'} role="status">${this.#said ?? nothing}</p>
-        <button class="main">Save</button>
+        <footer>
+          <button class="main">Save</button>
+          <p class=${this.#refused ? 'trouble' : 'quiet'} role="status">${this.#said ?? nothing}</p>
+        </footer>
       </form>
-      ${this.#deletion()}`;
+      ${this.#deletion(Boolean(shown.adopted))}`;
   }
 
   async #save(event, settings) {
@@ -79,7 +101,8 @@ export class SettingsForm {
     });
   }
 
-  #deletion() {
+  /** @param {boolean} adopted */
+  #deletion(adopted) {
     const remove = event => {
       event.preventDefault();
       this.#try('Deleted', async () => {
@@ -89,7 +112,10 @@ export class SettingsForm {
     };
     return html`<form class="card" aria-label="Delete" @submit=${remove}>
       <h2>Delete this stream</h2>
-      <p class="quiet">Its live log and its archive go away for good. Type its name to confirm.</p>
+      <p class="quiet">
+        ${adopted ? 'Its archive goes away for good, and its key stays in Redis.' : 'Its live log and its archive go away for good.'}
+        Type its name to confirm.
+      </p>
       <label>Name
         <input autocomplete="off" spellcheck="false" .value=${this.#typed} @input=${event => {
           this.#typed = event.target.value;

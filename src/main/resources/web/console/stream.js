@@ -3,7 +3,7 @@
 import { html, nothing } from '../lit-html/lit-html.js';
 import { AppendForm } from './append.js';
 import { json, streamPath } from './api.js';
-import { audited } from './audit.js';
+import { audited, total } from './audit.js';
 import { OpenEvent } from './event.js';
 import { bytes, count, duration, events, rate } from './format.js';
 import { changed, go, link } from './place.js';
@@ -56,10 +56,12 @@ export class StreamScreen {
 
   view() {
     const panel = this.#panel();
+    // An append also creates a stream that wasn't found.
+    const appendable = this.#stream ? !this.#stream.adopted : this.poll.failure !== null;
     return html`
       <div class="head">
         <h1><a href="#" class="up">Streams</a> <span aria-hidden="true">/</span> ${this.name}</h1>
-        <a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>
+        ${appendable ? html`<a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>` : nothing}
         <a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>
       </div>
       ${this.poll.failure ? html`<p class="trouble" role="alert">${this.poll.failure.message}</p>` : nothing}
@@ -76,7 +78,7 @@ export class StreamScreen {
     return this.#opened
       ? this.#opened.view(as)
       : panel === 'append'
-        ? this.append.view()
+        ? this.append.view(this.#stream?.adopted)
         : panel === 'settings'
           ? this.settings.view(this.#stream)
           : nothing;
@@ -87,9 +89,10 @@ export class StreamScreen {
     const speed = this.#rates.of(this.name);
     return html`
       <p class="facts">
+        <span>${total({ seam, adopted }, this.#audit)}</span>
         ${speed === undefined ? nothing : html`<span><b>${rate(speed)}</b> events/s</span>`}
-        <span><b>${events(seam.archived_events)}</b> archived, ${bytes(seam.archive_bytes)}</span>
-        <span><b>${events(seam.live_events)}</b> live, ${bytes(seam.live_bytes)}</span>
+        <span>archive <b>${bytes(seam.archive_bytes)}</b></span>
+        ${adopted ? nothing : html`<span>live log <b>${bytes(seam.live_bytes)}</b></span>`}
         ${seam.fold_lag_ms > 0 ? html`<span>fold lag <b>${duration(seam.fold_lag_ms)}</b></span>` : nothing}
         ${this.#audit ? html`<span class="audit">${audited(this.#audit)}</span>` : nothing}
       </p>

@@ -53,9 +53,7 @@ final class BrowserPage implements AutoCloseable {
         for (String domain : List.of("Page", "Runtime", "Log", "Network")) {
             call(domain + ".enable", JsonObject.of());
         }
-        call(
-                "Emulation.setDeviceMetricsOverride",
-                JsonObject.of("width", 1_280, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+        resize(1_280, 900);
         call("Page.addScriptToEvaluateOnNewDocument", JsonObject.of("source", script));
     }
 
@@ -154,7 +152,8 @@ final class BrowserPage implements AutoCloseable {
     void press(String key) {
         String text = key.equals("Enter") ? "\r" : key.equals("Space") ? " " : "";
         String name = key.equals("Space") ? " " : key;
-        int code = Map.of("Enter", 13, "Space", 32, "Tab", 9, "ArrowUp", 38).get(key);
+        int code = Map.of("Enter", 13, "Space", 32, "Tab", 9, "ArrowUp", 38, "ArrowLeft", 37, "Home", 36, "End", 35)
+                .get(key);
         JsonObject event = JsonObject.of("key", name, "code", key, "windowsVirtualKeyCode", code, "text", text);
         call("Input.dispatchKeyEvent", event.copy().put("type", text.isEmpty() ? "rawKeyDown" : "keyDown"));
         call("Input.dispatchKeyEvent", event.copy().put("type", "keyUp"));
@@ -188,6 +187,24 @@ final class BrowserPage implements AutoCloseable {
                         0,
                         "deltaY",
                         down));
+    }
+
+    /** Gives the window a size, in pixels. */
+    void resize(int width, int height) {
+        call(
+                "Emulation.setDeviceMetricsOverride",
+                JsonObject.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+    }
+
+    /** Clicks an element with the mouse, at a share of its width from the left. */
+    void clickAt(String selector, double share) {
+        JsonObject box = new JsonObject(
+                (String) value("JSON.stringify(document.querySelector(`" + selector + "`).getBoundingClientRect())"));
+        JsonObject event = JsonObject.of("button", "left", "clickCount", 1)
+                .put("x", box.getDouble("x") + share * box.getDouble("width"))
+                .put("y", box.getDouble("y") + box.getDouble("height") / 2);
+        call("Input.dispatchMouseEvent", event.copy().put("type", "mousePressed"));
+        call("Input.dispatchMouseEvent", event.copy().put("type", "mouseReleased"));
     }
 
     void dark(boolean dark) {

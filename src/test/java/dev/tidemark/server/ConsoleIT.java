@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
+import dev.tidemark.livelog.RedisProcess;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
@@ -12,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -64,6 +67,7 @@ class ConsoleIT {
 
     @AfterEach
     void nothingWasViolatedAndNobodyElseAsked() {
+        page.resize(1_280, 900);
         assertEquals(List.of(), page.troubles);
         List<String> foreign = page.requests.stream()
                 .filter(url -> !url.matches("(http|ws)://127\\.0\\.0\\.1:.*|about:blank"))
@@ -212,6 +216,103 @@ class ConsoleIT {
                         place.getKey() + (dark ? " in the dark" : ""));
             }
         }
+    }
+
+    @Test
+    void theHeadOfAStreamHasOneTotal() throws Exception {
+        append("total", 0, 70);
+        assertEquals(200, SERVER.api().fold("total").status());
+        open("#stream=total");
+        page.awaitText("accounted for");
+        append("total", 70, 75);
+        page.awaitText("75 events");
+        assertEquals(
+                "75 events",
+                page.value("document.querySelector('.facts').innerText.match(/\\d+ events(?!\\/)/g).join()"));
+    }
+
+    @Test
+    void settingsHaveTheirNamesAndChoicesAndSaveIsInTheWindow() {
+        JsonObject settings = SERVER.api().put("chosen", "{}").json().getJsonObject("settings");
+        open("#stream=chosen&panel=settings");
+        page.awaits("document.querySelector('h1').innerText.endsWith('chosen') && document.querySelector('.settings')");
+        Object labels = page.value(
+                "[...document.querySelectorAll('.settings label')].map(label => label.innerText.split(/\\s/)[0]).join()");
+        assertEquals(settings.fieldNames(), Set.of(labels.toString().split(",")));
+        assertEquals(
+                "late,roll",
+                page.value("[...document.querySelectorAll('.settings select')].map(select => select.name).join()"));
+        for (int width : List.of(390, 900, 1_400)) {
+            page.resize(width, 900);
+            assertEquals(
+                    true,
+                    page.value(
+                            "document.querySelector('.settings .main').getBoundingClientRect().bottom <= innerHeight"),
+                    width + " px");
+        }
+        for (String choice : List.of("refuse", "")) {
+            page.value("document.querySelector('[name=late]').value = '" + choice + "'");
+            page.clickAt(".settings .main", 0.5);
+            String now = choice.isEmpty() ? "rescue" : choice;
+            page.awaits("document.querySelector('[name=late] [selected]:checked').value === '" + now + "'");
+            assertEquals(
+                    now,
+                    SERVER.api()
+                            .get("/v1/streams/chosen")
+                            .json()
+                            .getJsonObject("settings")
+                            .getString("late"));
+        }
+    }
+
+    @Test
+    void anAdoptedStreamOffersNoAppend(@TempDir Path dir) throws Exception {
+        try (RedisProcess redis = InstalledRedis.start(dir);
+                PlainRedis producer = PlainRedis.at(redis.port());
+                ServerProcess server =
+                        ServerProcess.start(dir, Map.of(), "--source", "redis://127.0.0.1:" + redis.port())) {
+            producer.text("XADD", "numbered", "7-1", "order", "17");
+            assertEquals(201, server.api().put("numbered", "{\"adopt\":{}}").status());
+            page.open(server.url() + "/#stream=numbered&panel=append");
+            page.awaitText("Its events are added in Redis");
+            assertEquals(
+                    0, page.value("document.querySelectorAll(`[href*='panel=append'][role=button], textarea`).length"));
+            page.open(server.url() + "/#stream=numbered&panel=settings");
+            page.awaits("document.querySelector('select[name=hold]').value === 'false'");
+            assertEquals("all", page.value("document.querySelector('select[name=respect_groups]').value"));
+            page.open("about:blank");
+        }
+    }
+
+    @Test
+    void nothingIsWiderThanAPhone() throws Exception {
+        append("narrow", 0, 2);
+        page.resize(390, 800);
+        open("");
+        page.awaitText("Streams");
+        page.value("""
+                const unchanged = fetch;
+                const adopted = { status: 'failing', since: Date.now(), detail: 'redis://a.rather.long.name.of.a.host.example:6379 is away' };
+                window.fetch = async (to, how) =>
+                  String(to).endsWith('health/ready') ? Response.json({ status: 'failing', checks: { adopted } }) : unchanged(to, how);
+                true""");
+        page.awaitText("Something fails: adopted streams");
+        Map.of(
+                        "#filter=narrow",
+                        "narrow",
+                        "#screen=server",
+                        "Free disk",
+                        "#stream=narrow&panel=settings",
+                        "Delete this stream")
+                .forEach((place, text) -> {
+                    page.value("location.hash = '" + place + "'");
+                    page.awaitText(text);
+                    assertEquals(
+                            0,
+                            page.value("document.documentElement.scrollWidth - document.documentElement.clientWidth"),
+                            place);
+                });
+        page.open("about:blank");
     }
 
     @Test
