@@ -27,3 +27,9 @@ export function replace(address) {
     dispatchEvent(new HashChangeEvent('hashchange'));
   }
 }
+
+/** The address of another part of the present stream. The search and the look of the list stay. */
+export function within(parts) {
+  const { stream, search, columns } = place();
+  return link({ stream, search, columns, ...parts });
+}
