@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -147,8 +148,11 @@ public final class Main {
             return "there is no option " + Problem.quote(option)
                     + NearestName.question(option, command.optionsMap().keySet());
         }
+        OptionSpec filter = command.findOption("--filter");
+        boolean filters = filter != null && !filter.originalStringValues().isEmpty();
         return command.subcommands().isEmpty()
                 ? "'" + Problem.quote(typed) + "' is one argument too many"
+                        + (filters ? "; " + CommandFailure.QUOTE_FILTER : "")
                 : "there is no command '" + Problem.quote(typed) + "'"
                         + NearestName.question(typed, command.subcommands().keySet());
     }

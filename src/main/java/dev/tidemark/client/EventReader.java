@@ -33,6 +33,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     private @Nullable Event next;
     private @Nullable String cursor;
     private List<Integer> missingMembers = List.of();
+    private @Nullable String stoppedAt;
     private boolean ended;
     private @Nullable TidemarkException failure;
 
@@ -79,6 +80,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
                 return new Event(fields, line);
             }
             case "gap" -> range.gap(Gap.of(fields));
+            case "heartbeat" -> cursor = fields.has("cursor") ? fields.text("cursor") : cursor;
             case "end" -> end(fields);
             case "error" -> throw TidemarkException.ofMessage(fields);
             default -> {
@@ -91,6 +93,9 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     private void end(JsonFields fields) {
         cursor = fields.text("cursor", cursor == null ? "" : cursor);
         missingMembers = fields.integers("missing_members");
+        stoppedAt = fields.text("next");
+        // Only a tail with a filter lists its gaps here.
+        fields.objects("gaps").forEach(gap -> range.gap(Gap.of(gap)));
         if (!fields.isTrue("complete")) {
             throw TidemarkException.of(
                     TidemarkException.INCOMPLETE, "the server could give the range only up to here", true, null);
@@ -111,11 +116,25 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     }
 
     /**
-     * The position behind the last event that {@link #next} returned, or behind the whole range once that has ended. Null before the first
-     * event.
+     * The position behind the last event that {@link #next} returned, or behind the whole range once that has ended. With a filter, it also
+     * moves past events that the server has searched in vain. Null before either has happened.
      */
     public @Nullable String cursor() {
         return cursor;
+    }
+
+    /** The {@link Tail#next} of {@link ReadRange#newest} with a filter, once the read has failed as {@code incomplete}. Otherwise null. */
+    public @Nullable String stoppedAt() {
+        return stoppedAt;
+    }
+
+    /** False if {@link #hasNext} would first have to wait for the server. That is the time to flush an output. */
+    public boolean ready() {
+        try {
+            return next != null || ended || failure != null || lines.ready();
+        } catch (IOException e) {
+            throw fail(http.lost(e));
+        }
     }
 
     /** The members of a spread stream that didn't answer, once the read has failed as {@code incomplete}. Otherwise empty. */

@@ -3,6 +3,7 @@ package dev.tidemark.client;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /** The start of a subscription and its options. Immutable; any thread. */
 public final class Follow {
@@ -72,6 +73,16 @@ public final class Follow {
     /** Sets the view; {@link View#LIVE} by default. */
     public Follow view(View view) {
         return with("view", view.text());
+    }
+
+    /**
+     * Leaves only events whose payload matches. {@link #tail} then counts matches: see {@link Subscriber#tailIncomplete}. The
+     * subscription's cursor also moves past events that don't match.
+     *
+     * @param condition as for {@link ReadRange#filter}
+     */
+    public Follow filter(String condition) {
+        return with("filter", Objects.requireNonNull(condition));
     }
 
     /** Sets the treatment of a slow subscriber; {@link Slow#ARCHIVE} by default. */

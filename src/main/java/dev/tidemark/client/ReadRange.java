@@ -1,6 +1,7 @@
 package dev.tidemark.client;
 
 import java.net.http.HttpRequest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadRange {
     private static final Pattern COUNT = Pattern.compile("\\d{1,4}|10000");
+    /** Silence after which the server's search sends a heartbeat. */
+    private static final Duration SEARCH_SILENCE = Duration.ofSeconds(5);
+
     private static final ReadRange ALL = new ReadRange("events", Map.of(), null);
 
     private final String below;
@@ -75,7 +79,10 @@ public final class ReadRange {
         return parameter("limit", Long.toString(events));
     }
 
-    /** Leaves only the newest events, at most this many, still oldest first. Can be combined with {@link #view}, but not with bounds. */
+    /**
+     * Leaves only the newest events, at most this many, still oldest first. Can be combined with {@link #view} and {@link #filter}, but not
+     * with bounds.
+     */
     public ReadRange newest(long events) {
         return new ReadRange("tail", query, gaps).parameter("n", Long.toString(events));
     }
@@ -83,6 +90,16 @@ public final class ReadRange {
     /** Reverses the order: newest event first. */
     public ReadRange newestFirst() {
         return parameter("order", "desc");
+    }
+
+    /**
+     * Leaves only events whose payload matches. {@link #limit} and {@link #newest} then count matches. The server refuses a wrong filter
+     * with 400, and names the {@code position} in it.
+     *
+     * @param condition such as {@code @.level == "error" && @.ms > 500}
+     */
+    public ReadRange filter(String condition) {
+        return parameter("filter", Objects.requireNonNull(condition));
     }
 
     /** Sets the view; {@link View#LIVE} by default. */
@@ -111,6 +128,11 @@ public final class ReadRange {
                 && query.size() == ("live".equals(query.get("view")) ? 2 : 1)
                 && COUNT.matcher(n).matches();
         return plain ? Integer.parseInt(n) : -1;
+    }
+
+    /** The time to wait for the answer's head. A search may send that only with its first heartbeat. */
+    Duration headWithin(Duration answerWithin) {
+        return query.containsKey("filter") ? answerWithin.plus(SEARCH_SILENCE) : answerWithin;
     }
 
     void gap(Gap gap) {

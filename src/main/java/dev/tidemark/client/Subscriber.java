@@ -43,6 +43,19 @@ public interface Subscriber {
     default void connected() throws Exception {}
 
     /**
+     * Reports, before the first event, that {@link Follow#tail} with a filter may lack older matches. The subscription goes on. By default
+     * this is logged.
+     *
+     * @param next as {@link Tail#next}
+     */
+    default void tailIncomplete(@Nullable String next) throws Exception {
+        System.getLogger(Subscriber.class.getName())
+                .log(
+                        System.Logger.Level.WARNING,
+                        "a subscription may lack older matches" + (next == null ? "" : ", before cursor " + next));
+    }
+
+    /**
      * Reports that the connection ended or couldn't be made, and will be tried again.
      *
      * @param retryIn time until the next try

@@ -70,8 +70,8 @@ public final class Subscription implements AutoCloseable {
     // ---- for users
 
     /**
-     * The position behind the last event that the subscriber took. {@link Follow#after} this cursor continues with the next event, in this
-     * process or another. Empty before the first connection.
+     * The position behind the last event that the subscriber took, or that a filter has passed over. {@link Follow#after} this cursor
+     * continues with the next event, in this process or another. Empty before the first connection.
      */
     public String cursor() {
         return cursor;
@@ -271,6 +271,9 @@ public final class Subscription implements AutoCloseable {
             cursor = fields.text("cursor", "");
         }
         subscriber.connected();
+        if (fields.has("complete") && !fields.isTrue("complete")) {
+            subscriber.tailIncomplete(fields.text("next"));
+        }
     }
 
     private String moved(JsonFields fields) {

@@ -52,7 +52,8 @@ final class Tails {
     /** Any range as lines. Only a plain tail is read directly. */
     InputStream lines(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, Tails::asLines, request -> {
-            HttpResponse<InputStream> answer = home.begin(request.header("Accept", Http.NDJSON), within);
+            HttpResponse<InputStream> answer =
+                    home.begin(request.header("Accept", Http.NDJSON), range.headWithin(within));
             if (answer.request().headers().firstValue(DIRECT).isEmpty()
                     || !answer.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
                 return new Answer<>(answer.body(), null);

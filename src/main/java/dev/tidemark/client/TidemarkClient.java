@@ -111,7 +111,7 @@ public final class TidemarkClient {
 
         /**
          * Limits the time that one try waits for its answer; 10 s by default. Choose far less than the deadline, or one lost answer uses up
-         * all the time.
+         * all the time. A read with a filter waits 5 s longer, because a search may be silent for so long.
          */
         public Builder answerWithin(Duration answerWithin) {
             this.answerWithin = positive(answerWithin);
@@ -202,7 +202,25 @@ public final class TidemarkClient {
 
     /** The newest events of a stream as {@link #tail(String, int)}, in the given view. */
     public Tail tail(String stream, int n, View view) {
-        ReadRange range = ReadRange.all().newest(n).view(view);
+        return tail(stream, ReadRange.all().newest(n).view(view));
+    }
+
+    /**
+     * The newest events whose payload matches. The server's search is bounded, and may stop before it has found {@code n}: see
+     * {@link Tail#next}. Only the client's own URL is called.
+     *
+     * @param filter as for {@link ReadRange#filter}
+     */
+    public Tail tail(String stream, int n, String filter) {
+        return tail(stream, n, View.LIVE, filter);
+    }
+
+    /** The newest matches as {@link #tail(String, int, String)}, in the given view. */
+    public Tail tail(String stream, int n, View view, String filter) {
+        return tail(stream, ReadRange.all().newest(n).view(view).filter(filter));
+    }
+
+    private Tail tail(String stream, ReadRange range) {
         return tries.call(within -> tails.tail(stream, range, within));
     }
 

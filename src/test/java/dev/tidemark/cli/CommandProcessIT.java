@@ -76,6 +76,15 @@ class CommandProcessIT {
                 server.requests().stream().map(FakeServer.Request::uri).toList());
     }
 
+    @Test
+    void aFilterReachesTheServerAsItWasTyped() throws Exception {
+        server.answer(request -> Answer.lines("{\"type\":\"end\",\"cursor\":\"c\",\"complete\":true}"));
+        assertEquals(0, exitCode(shell("exec $T read s --filter '@.ö == \"+&%\"'", "C")), this::errUnchecked);
+        assertEquals(
+                "/v1/streams/s/events?filter=%40.%C3%B6%20%3D%3D%20%22%2B%26%25%22",
+                server.requests().get(0).uri());
+    }
+
     private String errUnchecked() {
         try {
             return err();

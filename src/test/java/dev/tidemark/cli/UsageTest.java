@@ -20,6 +20,8 @@ class UsageTest {
         bogus                                  | there is no command 'bogus'; see 'tidemark --help'
         tial s                                 | there is no command 'tial'; did you mean tail?
         tail s -n 1 x                          | 'x' is one argument too many
+        tail s --filter @.a == 1               | '==' is one argument too many; in a shell, put the whole filter in single quotes
+        export s --filter @.a                  | there is no option --filter
         tail s --folow                         | there is no option --folow; did you mean --follow?
         tail -- s --url x                      | after --, --url is no option, but one argument too many
         tail s -n 1 --since 5m                 | -n excludes --after and --from

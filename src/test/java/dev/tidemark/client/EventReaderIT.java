@@ -62,6 +62,41 @@ class EventReaderIT {
     }
 
     @Test
+    void aHeartbeatMovesTheCursorButNotPastAnEventThatIsStillToBeTaken() {
+        String heartbeat = "{\"type\":\"heartbeat\",\"cursor\":\"far\",\"searched\":{\"events\":9}}";
+        EventReader reader = read(Answer.lines(event(1), heartbeat));
+        assertTrue(reader.hasNext());
+        assertNull(reader.cursor());
+        assertEquals("EVT1", reader.next().id());
+        assertEquals(
+                TidemarkException.CUT,
+                assertThrows(TidemarkException.class, reader::hasNext).type());
+        assertEquals("far", reader.cursor());
+    }
+
+    @Test
+    void theGapsOfAFilteredTailAreTold() {
+        server.answer(request -> Answer.lines(
+                event(1),
+                "{\"type\":\"end\",\"cursor\":\"last\",\"complete\":false,\"next\":null,\"gaps\":[" + GAP + "]}"));
+        List<Gap> gaps = new ArrayList<>();
+        EventReader reader =
+                client.read("s", ReadRange.all().newest(5).filter("@.n").notingGaps(gaps::add));
+        assertEquals("EVT1", reader.next().id());
+        assertEquals(
+                TidemarkException.INCOMPLETE,
+                assertThrows(TidemarkException.class, reader::hasNext).type());
+        assertEquals(List.of(new Gap("EVTa", "EVTb", "lost", null, 7)), gaps);
+    }
+
+    @Test
+    void aSearchMayBeSilentUntilItsFirstHeartbeat() {
+        Duration second = Duration.ofSeconds(1);
+        assertEquals(second, ReadRange.all().headWithin(second));
+        assertEquals(Duration.ofSeconds(6), ReadRange.all().filter("@.n").headWithin(second));
+    }
+
+    @Test
     void asAStreamItIsTheSame() {
         try (EventReader reader = read(Answer.lines(event(1), event(2), END))) {
             assertEquals(List.of("EVT1", "EVT2"), reader.stream().map(Event::id).toList());

@@ -5,6 +5,7 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.Gap;
+import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -14,11 +15,18 @@ import org.jspecify.annotations.Nullable;
 final class EventPrinter {
     private final Terminal terminal;
     private final EventForm form;
+    private final boolean searches;
     private long printed;
 
     EventPrinter(Terminal terminal, EventForm form) {
+        this(terminal, form, false);
+    }
+
+    /** @param searches true if the next event of a range may take long, so that none must wait for it in a buffer */
+    EventPrinter(Terminal terminal, EventForm form, boolean searches) {
         this.terminal = terminal;
         this.form = form;
+        this.searches = searches;
     }
 
     /**
@@ -30,6 +38,9 @@ final class EventPrinter {
         try (range) {
             while (range.hasNext()) {
                 print(range.next());
+                if (searches && !range.ready()) {
+                    terminal.flush();
+                }
                 if (!terminal.outIsTerminal()) {
                     terminal.progress(() -> printed + " events");
                 }
@@ -44,12 +55,7 @@ final class EventPrinter {
 
     private CommandFailure cut(TidemarkException why, @Nullable String cursor, List<Integer> missing) {
         if (why.type().equals(TidemarkException.INCOMPLETE)) {
-            String lack = missing.isEmpty()
-                    ? "the server couldn't give everything now"
-                    : "no answer from " + (missing.size() == 1 ? "member " : "members ")
-                            + missing.stream().map(String::valueOf).collect(Collectors.joining(", "));
-            return CommandFailure.refused("the answer isn't complete: " + lack + " (" + printed + " events, cursor "
-                    + (cursor == null ? "none" : cursor) + ")");
+            return CommandFailure.refused(incomplete(lack(missing), cursor));
         }
         Throwable cause = CommandFailure.cause(why);
         String reason = why.status() > 0
@@ -57,6 +63,33 @@ final class EventPrinter {
                 : cause == null ? "it has no end line" : String.valueOf(cause.getMessage());
         return CommandFailure.refused("the answer was cut after " + printed + " events: " + reason
                 + (cursor == null ? "" : "; the last cursor is " + cursor));
+    }
+
+    private static String lack(List<Integer> missing) {
+        return missing.isEmpty()
+                ? "the server couldn't give everything now"
+                : "no answer from " + (missing.size() == 1 ? "member " : "members ")
+                        + missing.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    }
+
+    private String incomplete(String lack, @Nullable String cursor) {
+        return "the answer isn't complete: " + lack + " (" + printed + " events, cursor "
+                + (cursor == null ? "none" : cursor) + ")";
+    }
+
+    /** Describes what the printed result of {@link NewestMatches} lacks. */
+    String incomplete(Tail found) {
+        String lack = found.next() != null
+                ? "the matches take more than " + NewestMatches.HELD_MIB_MAX
+                        + " MiB; get older ones with read --reverse --before " + found.next()
+                : found.gaps().isEmpty() ? lack(found.missingMembers()) : "matches may be missing in a gap";
+        return incomplete(lack, found.cursor());
+    }
+
+    void print(Tail found) {
+        found.gaps().forEach(this::note);
+        found.events().forEach(this::print);
+        terminal.flush();
     }
 
     void print(Event event) {

@@ -7,11 +7,13 @@ import dev.tidemark.client.Follow;
 import dev.tidemark.client.Gap;
 import dev.tidemark.client.Subscriber;
 import dev.tidemark.client.Subscription;
+import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,14 +44,55 @@ final class FollowRun implements Subscriber {
      * @throws CommandFailure if the server refuses, or wasn't there at the first try
      */
     void run(String stream, Follow from, Follow earliest) {
-        boolean missing = follow(stream, from);
-        if (missing) {
-            terminal.note("there is no stream '" + Problem.quote(stream) + "' yet; waiting for it");
+        if (follow(stream, from)) {
+            await(stream, earliest);
         }
-        while (missing) {
+    }
+
+    /**
+     * Prints the newest matches, and then new ones. Otherwise the same as {@link #run(String, Follow, Follow)}.
+     *
+     * @param options gives a subscription the view and the filter of the search
+     */
+    void run(NewestMatches search, UnaryOperator<Follow> options) {
+        Tail found = find(search);
+        if (found == null) {
+            await(search.stream(), options.apply(Follow.earliest()));
+            return;
+        }
+        printer.print(found);
+        if (!found.complete()) {
+            terminal.note(printer.incomplete(found));
+        }
+        run(search.stream(), options.apply(Follow.after(found.cursor())), options.apply(Follow.earliest()));
+    }
+
+    /** Searches until no part of the stream is away. Returns null if the stream doesn't exist. */
+    private @Nullable Tail find(NewestMatches search) {
+        for (; ; Terminal.pause(LOOK_EVERY_MS)) {
+            try {
+                Tail found = search.find(server, () -> everConnected = true);
+                if (found.complete() || found.next() != null || !found.gaps().isEmpty()) {
+                    return found;
+                }
+                noteLoss("the server can't search all events now");
+            } catch (TidemarkException e) {
+                if (e.status() == 404 && !everConnected) {
+                    return null;
+                }
+                if (!e.retryable() || (!everConnected && !e.type().startsWith(TIDEMARKS))) {
+                    throw CommandFailure.of(e, server.toString(), line -> line);
+                }
+                noteLoss(e.status() > 0 ? CommandFailure.refusal(e, line -> line) : e.detail());
+            }
+        }
+    }
+
+    private void await(String stream, Follow earliest) {
+        terminal.note("there is no stream '" + Problem.quote(stream) + "' yet; waiting for it");
+        do {
             Terminal.pause(LOOK_EVERY_MS);
-            missing = follow(stream, earliest);
-        }
+        } while (follow(stream, earliest));
     }
 
     /** Follows the stream as long as it lasts. Returns true if it doesn't exist. */
@@ -72,6 +115,9 @@ final class FollowRun implements Subscriber {
         if (why instanceof TidemarkException end) {
             if (end.getCause() instanceof CommandFailure || end.getCause() instanceof Terminal.Closed) {
                 return (RuntimeException) end.getCause();
+            }
+            if (CommandFailure.isAboutFilter(end)) {
+                return CommandFailure.wrongFilter(end);
             }
             return CommandFailure.refused(end.status() > 0 ? said(end) : end.detail());
         }
@@ -102,9 +148,13 @@ final class FollowRun implements Subscriber {
         if (!everConnected && !why.type().startsWith(TIDEMARKS)) {
             throw notThere(why);
         }
+        noteLoss(why.status() > 0 ? said(why) : why.detail());
+    }
+
+    private void noteLoss(String reason) {
         if (!lossNoted) {
             lossNoted = true;
-            terminal.note((why.status() > 0 ? said(why) : why.detail()) + "; trying again");
+            terminal.note(reason + "; trying again");
         }
     }
 

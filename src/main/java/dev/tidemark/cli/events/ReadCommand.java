@@ -24,6 +24,9 @@ public final class ReadCommand extends StreamCommand {
     @Option(names = "--to", paramLabel = "TIME", description = "End before this time.")
     private @Nullable String to;
 
+    @Mixin
+    private FilterOption filter = new FilterOption();
+
     @Option(names = "--limit", paramLabel = "N", description = "At most so many events (default: no limit).")
     private @Nullable String limit;
 
@@ -44,18 +47,19 @@ public final class ReadCommand extends StreamCommand {
 
     @Override
     public void run() {
-        EventPrinter printer = new EventPrinter(terminal, output);
+        EventPrinter printer = new EventPrinter(terminal, output, filter.text() != null);
         String name = Arguments.stream(stream);
         if (follow) {
             if (before != null || to != null || limit != null || reverse) {
                 throw CommandFailure.usage("--follow has no end, so it excludes --before, --to, --limit and --reverse");
             }
             Follow from = start.follow(server, name, terminal, Follow.earliest());
-            new FollowRun(server.builder().build(), terminal, printer).run(name, from, Follow.earliest());
+            new FollowRun(server.builder().build(), terminal, printer)
+                    .run(name, filter.of(from), filter.of(Follow.earliest()));
             return;
         }
         TimeCheck times = new TimeCheck(terminal);
-        ReadRange range = start.of(ReadRange.all(), times)
+        ReadRange range = start.of(filter.of(ReadRange.all()), times)
                 .parameter("before", before)
                 .parameter("to", to == null ? null : TimeArgument.parameter(times.parseEnd("--to", to)))
                 .parameter("limit", limit == null ? null : Arguments.count("--limit", limit))

@@ -5,6 +5,7 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.ReadRange;
+import dev.tidemark.client.Tail;
 import dev.tidemark.client.View;
 import dev.tidemark.event.Limits;
 import java.util.Locale;
@@ -25,11 +26,15 @@ public final class TailCommand extends StreamCommand {
     @Option(
             names = "-n",
             paramLabel = "N",
-            description = "How many (default: " + Limits.TAIL_DEFAULT + ", or all after the start if one is given).")
+            description = "How many (default: " + Limits.TAIL_DEFAULT
+                    + ", or all after the start if one is given). With --filter, it counts matches.")
     private @Nullable String count;
 
     @Mixin
     private StartOptions start = new StartOptions();
+
+    @Mixin
+    private FilterOption filter = new FilterOption();
 
     @Option(
             names = {"-f", "--follow"},
@@ -56,15 +61,21 @@ public final class TailCommand extends StreamCommand {
         }
         long n = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
         String name = Arguments.stream(stream);
-        EventPrinter printer = new EventPrinter(terminal, output);
+        int newest = (int) Math.min(n, Integer.MAX_VALUE);
+        String condition = filter.text();
+        EventPrinter printer = new EventPrinter(terminal, output, condition != null);
+        if (condition != null && !start.isGiven()) {
+            search(new NewestMatches(name, newest, view(), condition), printer);
+            return;
+        }
         if (follow) {
-            Follow from = start.follow(server, name, terminal, Follow.tail((int) Math.min(n, Integer.MAX_VALUE)));
+            Follow from = start.follow(server, name, terminal, Follow.tail(newest));
             new FollowRun(server.builder().build(), terminal, printer)
-                    .run(name, inView(from), inView(Follow.earliest()));
+                    .run(name, withOptions(from), withOptions(Follow.earliest()));
             return;
         }
         TimeCheck times = new TimeCheck(terminal);
-        ReadRange all = ReadRange.all().parameter("view", view == null ? null : view.name());
+        ReadRange all = filter.of(ReadRange.all()).parameter("view", view == null ? null : view.name());
         ReadRange range = (start.isGiven() ? start.of(all, times) : all.newest(n)).notingGaps(printer::note);
         printer.printAll(server.ask(client -> {
             times.against(client, name);
@@ -72,7 +83,25 @@ public final class TailCommand extends StreamCommand {
         }));
     }
 
-    private Follow inView(Follow from) {
-        return view == null ? from : from.view(View.valueOf(view.name().toUpperCase(Locale.ROOT)));
+    private void search(NewestMatches search, EventPrinter printer) {
+        if (follow) {
+            // The run retries by itself, and says so.
+            new FollowRun(server.builder().retryIf(failed -> false).build(), terminal, printer)
+                    .run(search, this::withOptions);
+            return;
+        }
+        Tail found = server.ask(client -> search.find(client, () -> {}));
+        printer.print(found);
+        if (!found.complete()) {
+            throw CommandFailure.refused(printer.incomplete(found));
+        }
+    }
+
+    private View view() {
+        return view == null ? View.LIVE : View.valueOf(view.name().toUpperCase(Locale.ROOT));
+    }
+
+    private Follow withOptions(Follow from) {
+        return filter.of(view == null ? from : from.view(view()));
     }
 }

@@ -13,6 +13,9 @@ public final class CommandFailure extends RuntimeException {
     private static final Pattern LINE = Pattern.compile("\\bline (\\d{1,9})\\b");
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,9}\\b");
 
+    /** A shell removes double quotes, and splits at blanks. */
+    public static final String QUOTE_FILTER = "in a shell, put the whole filter in single quotes";
+
     // ---- exit codes
     /** Refused by the server, cut short, or damage found. */
     public static final int REFUSED = 1;
@@ -49,7 +52,7 @@ public final class CommandFailure extends RuntimeException {
      */
     public static CommandFailure of(TidemarkException failed, String server, LongUnaryOperator lineOf) {
         if (failed.status() > 0) {
-            return refused(refusal(failed, lineOf));
+            return isAboutFilter(failed) ? wrongFilter(failed) : refused(refusal(failed, lineOf));
         }
         if (failed.type().equals(TidemarkException.NOT_CONNECTED)) {
             boolean late = cause(failed) instanceof HttpConnectTimeoutException;
@@ -59,6 +62,15 @@ public final class CommandFailure extends RuntimeException {
         return failed.type().equals(TidemarkException.CONNECTION_LOST)
                 ? notReachable(lost(server, cause(failed)))
                 : refused(failed.detail());
+    }
+
+    /** True if the server has refused the text of {@code --filter}. */
+    public static boolean isAboutFilter(TidemarkException refused) {
+        return refused.status() == 400 && "filter".equals(refused.field("parameter"));
+    }
+
+    public static CommandFailure wrongFilter(TidemarkException refused) {
+        return usage("--filter: " + refused.detail() + (refused.field("position") == null ? "" : "; " + QUOTE_FILTER));
     }
 
     /** The failure that the client met, without the client's own exceptions around it. */

@@ -1,0 +1,68 @@
+package dev.tidemark.cli.events;
+
+import dev.tidemark.client.Event;
+import dev.tidemark.client.EventReader;
+import dev.tidemark.client.Gap;
+import dev.tidemark.client.ReadRange;
+import dev.tidemark.client.Tail;
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.View;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+
+/** Finds the newest events that match, however far back they lie. Goes on where the server's tail has stopped. */
+record NewestMatches(String stream, int n, View view, String filter) {
+    /** Most bytes of older matches that are held. They come newest first, so none can be printed before the search ends. */
+    static final int HELD_MIB_MAX = 64;
+
+    /**
+     * Searches until it has {@code n} matches, or the stream's start. The result's cursor is the stream's end when the search began. The
+     * result has a {@code next} only if the matches are too large to hold.
+     *
+     * @param answered runs when the server has answered for the first time
+     */
+    Tail find(TidemarkClient client, Runnable answered) {
+        Tail newest = client.tail(stream, n, view, filter);
+        answered.run();
+        String next = newest.next();
+        return next == null ? newest : withOlder(client, newest, next);
+    }
+
+    private Tail withOlder(TidemarkClient client, Tail newest, String before) {
+        Deque<Event> events = new ArrayDeque<>(newest.events());
+        Deque<Gap> gaps = new ArrayDeque<>(newest.gaps());
+        ReadRange range = ReadRange.all()
+                .view(view)
+                .filter(filter)
+                .newestFirst()
+                .before(before)
+                .limit(n - events.size())
+                .takingGaps(gaps::addFirst);
+        boolean whole = true;
+        String stop = null;
+        try (EventReader older = client.read(stream, range)) {
+            for (long bytes = 0; stop == null && older.hasNext(); ) {
+                if (bytes > (long) HELD_MIB_MAX << 20) {
+                    stop = events.getFirst().id();
+                } else {
+                    events.addFirst(older.next());
+                    bytes += events.getFirst().json().length;
+                }
+            }
+        } catch (TidemarkException e) {
+            if (!e.type().equals(TidemarkException.INCOMPLETE)) {
+                throw e;
+            }
+            whole = false;
+        }
+        return new Tail(
+                List.copyOf(events),
+                whole && stop == null && gaps.isEmpty(),
+                newest.cursor(),
+                newest.missingMembers(),
+                stop,
+                gaps.stream().distinct().toList());
+    }
+}
