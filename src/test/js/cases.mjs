@@ -214,6 +214,19 @@ export async function aSearchThatStopsEarlySaysWhereToGoOn({ appendAll, follow, 
   same(told, [[false, newest.next], 198]);
 }
 
+export async function heartbeatsAndGapsOfALongSearchAreNoEvents({ tail }, stream, { direct }) {
+  const lines = [{ data: 2 }, { type: 'heartbeat', cursor: 'c' }, { type: 'gap', reason: 'lost' }, { data: 1 }];
+  const search = last => {
+    const original = globalThis.fetch;
+    globalThis.fetch = async () => new Response([...lines, last].map(line => JSON.stringify(line)).join('\n'));
+    return tail(stream, 5, { ...direct, filter: '@', before: 'c' }).finally(() => { globalThis.fetch = original; });
+  };
+  const found = await search({ type: 'end', cursor: 'c', complete: true });
+  same([found.events.map(event => event.data), found.gaps.map(gap => gap.reason), found.complete], [[1, 2], ['lost'], false]);
+  same((await failureOf(search({ type: 'heartbeat', cursor: 'c' }))).message, 'the answer was cut off');
+  same((await failureOf(search({ type: 'error', status: 503, detail: 'away' }))).status, 503);
+}
+
 // ---- only in a browser
 
 export async function theConsoleReplacesOnlyTheBadByteToo(library, stream, { direct }) {

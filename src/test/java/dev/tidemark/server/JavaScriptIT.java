@@ -45,7 +45,8 @@ class JavaScriptIT {
             "aSlowHandlerHoldsNoLargeBacklog",
             "onlyTheBadByteOfTextIsReplaced",
             "aFilterSurvivesCutsAndMovesTheCursor",
-            "aSearchThatStopsEarlySaysWhereToGoOn");
+            "aSearchThatStopsEarlySaysWhereToGoOn",
+            "heartbeatsAndGapsOfALongSearchAreNoEvents");
     private static final List<String> IN_A_BROWSER =
             List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
 
