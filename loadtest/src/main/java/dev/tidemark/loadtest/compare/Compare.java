@@ -73,6 +73,7 @@ public final class Compare {
             case "builds" -> finish(new BuildsRun(options).run("## Two builds in turns\n\n" + head));
             case "access" -> finish(new AccessRun(options).run("## Access control\n\n" + head));
             case "cluster" -> finish(new ClusterRun(options).run("## Cluster\n\n" + head));
+            case "filters" -> finish(new FilterRun(options).run("## Filters\n\n" + head));
             default -> {
                 compare();
                 System.out.println("\n" + text.tables() + "\n" + new RatiosText(figures).lines());

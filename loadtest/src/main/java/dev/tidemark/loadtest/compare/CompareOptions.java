@@ -126,6 +126,7 @@ record CompareOptions(
               --builds               CPU time, rate and latency of --jar beside those of an older build, --old FILE, in turns; --rounds 3 are six pairs
               --access               CPU time of servers without access control, with tokens and with TLS, in turns
               --cluster              three nodes: CPU time beside three single servers, spread streams, forwarding and relays, in turns; --seconds is 2
+              --filters              searches of --events 10000000 flights, latency beside them, subscribers with filters, in turns; --seconds is 3
               --growth               cost by number of streams (--stream-counts 1,100,10000), size of the archive (up to --events) and number of subscribers
             """.formatted(Job.words(), String.join(",", PEERS));
 
@@ -134,6 +135,9 @@ record CompareOptions(
         Map<String, String> values = new LinkedHashMap<>(DEFAULTS);
         if (List.of(arguments).contains("--cluster")) {
             values.put("seconds", "2"); // because that run has many turns
+        }
+        if (List.of(arguments).contains("--filters")) {
+            values.put("seconds", "3");
         }
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
@@ -161,6 +165,9 @@ record CompareOptions(
                 throw new IllegalArgumentException("--" + name + " needs a value");
             }
             values.put(name, arguments[i]);
+        }
+        if (part.equals("filters")) {
+            values.put("payloads", "flights"); // because the filters name airports
         }
         return of(values, part, write);
     }

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.function.BooleanSupplier;
 
 /** One read over HTTP on a connection of its own, as long as it may be; counts what is in it and keeps nothing. One thread. */
 public final class StreamedRead {
@@ -33,12 +34,17 @@ public final class StreamedRead {
      * @param hop so many bytes after it hold no other
      */
     public Whole all(byte[] request, String counted, int hop) throws IOException {
+        return until(() -> false, request, counted, hop);
+    }
+
+    /** The same as {@link #all}, but cuts the connection if {@code enough} is true when bytes have come. */
+    public Whole until(BooleanSupplier enough, byte[] request, String counted, int hop) throws IOException {
         HttpAnswers answer = new HttpAnswers(200, counted, hop);
         try (SocketChannel channel =
                 SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
             long start = System.nanoTime();
             write(channel, request);
-            while (next(channel, answer) == 0) {}
+            while (next(channel, answer) == 0 && !enough.getAsBoolean()) {}
             return new Whole(answer.counted(), System.nanoTime() - start);
         }
     }
