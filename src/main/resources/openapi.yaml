@@ -486,6 +486,42 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/streams/{stream}/counts:
+    parameters:
+      - $ref: '#/components/parameters/stream'
+    get:
+      operationId: counts
+      tags: [streams]
+      summary: Count events by time
+      description: |
+        Divides a range into buckets of equal length, and counts the events by the times of their ids, provisional ones too. The server
+        reads at most 1,000 events or 256 KiB at each end of a bucket, and at 32 more places. Larger buckets are estimated from ordinals.
+        An adopted stream whose ids aren't times gets 400.
+      parameters:
+        - name: from
+          in: query
+          description: Start of the first bucket, as RFC 3339 or Unix time. By default the earliest event, or the frontier if no event is final.
+          schema: {type: string, minLength: 1}
+        - name: to
+          in: query
+          description: End before this time. By default after the newest event.
+          schema: {type: string, minLength: 1}
+        - name: buckets
+          in: query
+          description: Greatest number of buckets. A bucket lasts whole milliseconds, so there may be fewer.
+          schema: {type: integer, minimum: 1, maximum: 200, default: 60}
+        - $ref: '#/components/parameters/member'
+      responses:
+        '200':
+          description: The counts. An empty range has no buckets.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Counts'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/seam:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -1347,6 +1383,32 @@ components:
           items: {$ref: '#/components/schemas/Gap'}
         missing_members: {$ref: '#/components/schemas/MissingMembers'}
         generation: {$ref: '#/components/schemas/Generation'}
+
+    Counts:
+      type: object
+      required: [stream, from, to, step_ms, exact, complete, buckets]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        from: {type: integer, description: Unix milliseconds.}
+        to: {type: integer, description: 'Unix milliseconds, exclusive.'}
+        step_ms: {type: integer, minimum: 1, description: Length of a bucket. The last one may be shorter.}
+        exact: {type: boolean, description: Every bucket is exact.}
+        complete: {type: boolean, description: Every bucket is complete.}
+        buckets:
+          description: Oldest first.
+          type: array
+          items:
+            type: object
+            required: [from, events, exact, complete]
+            additionalProperties: false
+            properties:
+              from: {type: integer, description: Unix milliseconds.}
+              events: {$ref: '#/components/schemas/Count'}
+              exact: {type: boolean, description: 'The bucket is complete, and each of its events was counted.'}
+              complete:
+                description: False if the server has met a gap there, or couldn't read a part. Events that retention has removed are no gap.
+                type: boolean
 
     Audit:
       type: object

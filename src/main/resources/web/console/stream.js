@@ -4,14 +4,15 @@ import { html, nothing } from '../lit-html/lit-html.js';
 import { AppendForm } from './append.js';
 import { json, streamPath } from './api.js';
 import { audited, total } from './audit.js';
+import { Chart } from './chart.js';
 import { OpenEvent } from './event.js';
-import { bytes, count, duration, events, rate } from './format.js';
-import { changed, go, link } from './place.js';
+import { bytes, count, duration, events, rate, timeOf } from './format.js';
+import { changed, go, within } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
 import { Reader } from './reader.js';
 import { SettingsForm } from './settings.js';
-import { axis, legend, tide } from './tide.js';
+import { axis, legend, scaleFor, tide } from './tide.js';
 
 const AUDIT_MS = 10e3;
 
@@ -27,6 +28,7 @@ export class StreamScreen {
     this.reader = new Reader(stream, draw, id => go(changed({ event: id, panel: '' })));
     this.append = new AppendForm(stream, draw);
     this.settings = new SettingsForm(stream, draw);
+    this.chart = new Chart(stream, draw, from => go(within({ from })));
     this.poll = new Poll(1000, () => this.#load(), draw);
     this.audits = new Poll(AUDIT_MS, async () => (this.#audit = await json(streamPath(stream, '/audit'))), draw);
   }
@@ -34,6 +36,7 @@ export class StreamScreen {
   close() {
     this.poll.close();
     this.audits.close();
+    this.chart.close();
     this.reader.close();
   }
 
@@ -48,6 +51,7 @@ export class StreamScreen {
 
   async #load() {
     this.#stream = await json(streamPath(this.name));
+    this.chart.follow(this.#stream.seam);
     if (!this.#stream.seam.missing_members) {
       this.#rates.note(this.name, this.#stream.seam.appended);
       this.reader.appended = this.#stream.seam.appended;
@@ -85,7 +89,9 @@ export class StreamScreen {
   }
 
   #facts({ seam, adopted, members, warning }) {
-    const pick = ms => go(link({ stream: this.name, from: Math.round(ms) }));
+    const pick = ms => go(within({ from: Math.round(ms) }));
+    const scale = scaleFor([seam], Date.now());
+    const { gaps, here } = this.reader;
     const speed = this.#rates.of(this.name);
     return html`
       <p class="facts">
@@ -99,8 +105,13 @@ export class StreamScreen {
       ${warning ? html`<p class="trouble">${warning}</p>` : nothing}
       ${seam.last_fold.outcome === 'failed' ? html`<p class="trouble">The last fold failed: ${seam.last_fold.reason}</p>` : nothing}
       ${adopted ? source(adopted) : nothing} ${members ? spread(members, seam.missing_members) : nothing}
-      <div class="large">
-        ${legend()} ${tide(seam, Date.now(), { flow: this.#rates.flow(this.name), gaps: this.reader.gaps, here: this.reader.here, pick })} ${axis()}
+      <div class="overview">
+        ${this.chart.view(here, Boolean(this.place.search))}
+        ${
+          timeOf(seam.tail) === null
+            ? nothing
+            : html`<div>${legend()} ${tide(seam, scale, { flow: this.#rates.flow(this.name), gaps, here, pick })} ${axis(scale)}</div>`
+        }
       </div>
     `;
   }

@@ -6,7 +6,7 @@ import { count, duration, events, rate } from './format.js';
 import { changed, go, link, replace } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
-import { axis, legend, tide } from './tide.js';
+import { axis, legend, scaleFor, tide } from './tide.js';
 
 const PAGE = 100;
 
@@ -62,26 +62,26 @@ export class StreamsScreen {
   }
 
   #table(streams) {
-    const now = Date.now();
+    const scale = scaleFor(streams, Date.now());
     return html`
       ${legend()}
       <table class="streams" role="table">
         <thead role="rowgroup">
           <tr role="row">
             <th role="columnheader">Stream</th>
-            <th role="columnheader" class="sea"><span class="unseen">Tide</span>${axis()}</th>
+            <th role="columnheader" class="sea"><span class="unseen">Tide</span>${axis(scale)}</th>
             <th role="columnheader" class="number">Events/s</th>
             <th role="columnheader" class="number">Events</th>
             <th role="columnheader" class="number" title="Age of the oldest event that isn’t archived yet">Fold lag</th>
           </tr>
         </thead>
-        <tbody role="rowgroup">${streams.map(stream => this.#row(stream, now))}</tbody>
+        <tbody role="rowgroup">${streams.map(stream => this.#row(stream, scale))}</tbody>
       </table>
       ${this.#page.next || this.from ? this.#pages() : nothing}
     `;
   }
 
-  #row(stream, now) {
+  #row(stream, scale) {
     const there = link({ stream: stream.stream });
     const pick = ms => go(link({ stream: stream.stream, from: Math.round(ms) }));
     return html`<tr role="row">
@@ -90,7 +90,7 @@ export class StreamsScreen {
         stream.unavailable
           ? html`<td role="cell" class="sea trouble" colspan="4">${stream.unavailable}</td>`
           : html`
-            <td role="cell" class="sea">${tide(stream, now, { flow: this.#rates.flow(stream.stream), pick })}</td>
+            <td role="cell" class="sea">${tide(stream, scale, { flow: this.#rates.flow(stream.stream), pick })}</td>
             <td role="cell" class="number ${this.#rates.of(stream.stream) > 0 ? '' : 'quiet'}">${rate(this.#rates.of(stream.stream))}</td>
             <td role="cell" class="number">${count(stream.appended)}</td>
             <td role="cell" class="number">${stream.fold_lag_ms > 0 ? duration(stream.fold_lag_ms) : '–'}</td>

@@ -8,7 +8,7 @@ const HOUR = 3600 * SECOND;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-export const TICKS = [
+const TICKS = [
   [YEAR, '1 year'],
   [10 * DAY, '10 days'],
   [DAY, '1 day'],
@@ -29,18 +29,36 @@ export const KINDS = [
 ];
 
 const decades = ms => Math.log10(1 + (9 * ms) / SECOND);
-const WIDTH = decades(YEAR);
 /** The narrowest part that can be seen, in percent. */
 const LEAST = 0.35;
+/** The shortest axis. */
+const AGE_MIN = 10 * SECOND;
+/** Room for the name of the axis's beginning, in percent. */
+const FIRST_NAME = 18;
 
-/** Place of an age on the axis, in percent from the left. What is older than a year lies at the left end. */
-export const at = ageMs => 100 * (1 - Math.min(1, decades(Math.max(0, ageMs)) / WIDTH));
-
-/** A line at each tick, in one element, because hundreds of tides may be on a page. */
-const LINES = TICKS.map(([age]) => `M${at(age).toFixed(2)} 0V10`).join('');
-
-/** The age at a place on the axis: the inverse of {@link at}. */
-export const ageAt = percent => ((10 ** ((1 - percent / 100) * WIDTH) - 1) * SECOND) / 9;
+/**
+ * The axis for some streams. It begins with their oldest event or loss.
+ *
+ * @param {{earliest?: string, frontier?: string, tail?: string, losses?: {from: string, to: string}[]}[]} seams
+ * @param {number} now
+ */
+export function scaleFor(seams, now) {
+  const ids = seams.flatMap(({ earliest, frontier, tail, losses = [] }) => [earliest ?? (tail && frontier), tail, losses[0]?.to]);
+  const oldest = Math.max(AGE_MIN, ...ids.map(id => now - (timeOf(id) ?? now)));
+  const width = decades(oldest);
+  /** Place of an age on the axis, in percent from the left. */
+  const at = ageMs => 100 * (1 - Math.min(1, decades(Math.max(0, ageMs)) / width));
+  const ticks = [[oldest, `${duration(oldest)} ago`], ...TICKS.filter(([age]) => at(age) > FIRST_NAME)];
+  return {
+    now,
+    at,
+    /** The inverse of `at`. */
+    ageAt: percent => ((10 ** ((1 - percent / 100) * width) - 1) * SECOND) / 9,
+    ticks,
+    /** A line at each tick, in one element, because hundreds of tides may be on a page. */
+    lines: ticks.map(([age]) => `M${at(age).toFixed(1)} 0V10`).join(''),
+  };
+}
 
 /**
  * The parts of a stream that have events, as [kind, from, to] in Unix milliseconds.
@@ -84,8 +102,8 @@ function words(found, now) {
     .join(', ');
 }
 
-/** Draws a stream. `gaps` are those that aren't in the seam; `here` is the time that the reader looks at; `pick` gets the time of a click. */
-export function tide(seam, now, { flow = 0, gaps = [], here = null, pick = null } = {}) {
+/** Draws a stream on an axis. `gaps` are those that aren't in the seam; `here` is the time that the reader looks at; `pick` gets the time of a click. */
+export function tide(seam, { now, at, ageAt, lines }, { flow = 0, gaps = [], here = null, pick = null } = {}) {
   const found = parts(seam, flow);
   const span = (from, to) => {
     const left = at(now - from);
@@ -98,7 +116,7 @@ export function tide(seam, now, { flow = 0, gaps = [], here = null, pick = null 
   };
   return html`<svg class="tide" viewBox="0 0 100 10" preserveAspectRatio="none" role="img" aria-label=${words(found, now)}
     @click=${pick && (event => pick(now - ageAt(share(event))))}>
-    <path class="tick" d=${LINES}></path>
+    <path class="tick" d=${lines}></path>
     ${found.map(part => bar(...part))}
     ${[...(seam.losses ?? []), ...gaps].map(({ from, to }) => bar('gap', timeOf(from) ?? timeOf(to), timeOf(to) ?? timeOf(from)))}
     ${here === null ? null : svg`<path class="here" d=${`M${at(now - here).toFixed(2)} 0.6V9.4`}></path>`}
@@ -111,11 +129,11 @@ function share(event) {
 }
 
 /** The names of the times on the axis. */
-export const axis = () => html`<svg class="axis" aria-hidden="true">
-  ${TICKS.map(
+export const axis = ({ at, ticks }) => html`<svg class="axis" aria-hidden="true">
+  ${ticks.map(
     ([age, name], i) => svg`<text
-      class=${i % 2 ? 'minor' : ''}
-      x=${`${at(age)}%`}
+      class=${i > 0 && (ticks.length - i) % 2 === 0 ? 'minor' : ''}
+      x=${`${at(age).toFixed(1)}%`}
       y="14"
       text-anchor=${i === 0 ? 'start' : age === 0 ? 'end' : 'middle'}>${name}</text>`,
   )}

@@ -55,6 +55,7 @@ final class Routes {
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
         ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
+        ofStream("counts", Right.READ, "/counts", new CountsRoute(backend)::handle, HttpMethod.GET, HttpMethod.HEAD);
         ofMember("seam", Right.READ, "/seam", streams::seam, HttpMethod.GET, HttpMethod.HEAD);
         ofMember("audit", Right.READ, "/audit", streams::audit, HttpMethod.GET, HttpMethod.HEAD);
         ofMember("fold", Right.ADMIN, "/fold", streams::fold, HttpMethod.POST);

@@ -1,4 +1,4 @@
-/** Reads, tails and subscriptions with a filter, on top of those without one. So they work for every kind of stream. */
+/** Reads with a filter, and counts by time, on top of plain reads. So they work for every kind of stream. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.search;

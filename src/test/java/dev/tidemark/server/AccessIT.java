@@ -130,6 +130,7 @@ class AccessIT {
         assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine + "/events"));
         assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine + "/seam"));
         assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine + "/audit"));
+        assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine + "/counts"));
         assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine));
         assertEquals(List.of(401, 401, 403, 201, 201), statuses("POST", mine + "/events"));
         assertEquals(List.of(401, 401, 403, 403, 200), statuses("PUT", mine));

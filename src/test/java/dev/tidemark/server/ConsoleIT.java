@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -206,6 +209,7 @@ class ConsoleIT {
         for (Map.Entry<String, String> place : places.entrySet()) {
             open(place.getKey());
             page.awaitText(place.getValue());
+            page.awaits("!location.hash.includes('stream=seen') || document.querySelector('.bars')");
             for (boolean dark : List.of(false, true)) {
                 page.dark(dark);
                 assertEquals(
@@ -266,7 +270,7 @@ class ConsoleIT {
     }
 
     @Test
-    void anAdoptedStreamOffersNoAppend(@TempDir Path dir) throws Exception {
+    void anAdoptedStreamOffersNoAppendAndHasAChartIfItsIdsAreTimes(@TempDir Path dir) throws Exception {
         try (RedisProcess redis = InstalledRedis.start(dir);
                 PlainRedis producer = PlainRedis.at(redis.port());
                 ServerProcess server =
@@ -275,13 +279,74 @@ class ConsoleIT {
             assertEquals(201, server.api().put("numbered", "{\"adopt\":{}}").status());
             page.open(server.url() + "/#stream=numbered&panel=append");
             page.awaitText("Its events are added in Redis");
+            page.awaitText("The ids of this stream aren’t times");
+            assertEquals(400, server.api().get("/v1/streams/numbered/counts").status());
             assertEquals(
                     0, page.value("document.querySelectorAll(`[href*='panel=append'][role=button], textarea`).length"));
             page.open(server.url() + "/#stream=numbered&panel=settings");
             page.awaits("document.querySelector('select[name=hold]').value === 'false'");
             assertEquals("all", page.value("document.querySelector('select[name=respect_groups]').value"));
+            for (String id : List.of("1600000000000-0", "1600000000000-1", "1600000060000-0")) {
+                producer.text("XADD", "timed", id, "order", "17");
+            }
+            assertEquals(201, server.api().put("timed", "{\"adopt\":{}}").status());
+            page.open(server.url() + "/#stream=timed");
+            page.awaitText("peak 2");
             page.open("about:blank");
         }
+    }
+
+    @Test
+    void theChartAndTheTideBeginWithTheDataAndLeadToATime() {
+        long firstMs = (System.currentTimeMillis() / 60_000 - 200) * 60_000;
+        // One event, then 40 after 30 minutes, then one after 59.
+        List<String> lines = IntStream.range(0, 42)
+                .mapToObj(n -> new Position(firstMs + (n == 0 ? 0 : n < 41 ? 30 : 59) * 60_000L, n))
+                .map(id -> "{\"id\":\"" + EventId.of(id) + "\",\"data\":{\"n\":" + id.seq() + "}}")
+                .toList();
+        Api.Answer stored = SERVER.api()
+                .append(
+                        "charted",
+                        "application/vnd.tidemark.events+ndjson",
+                        String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+        assertEquals(201, stored.status(), stored::text);
+        open("#stream=charted");
+        page.awaitText("peak 40");
+        page.awaitText("Events per 1 min");
+        assertEquals("3 h ago", page.value("document.querySelector('.axis text').textContent"));
+        assertEquals("0.00", page.value("document.querySelector('.tide rect').getAttribute('x')"));
+
+        page.clickAt(".bars", 30.5 / 60);
+        page.awaits("location.hash.endsWith('from=" + (firstMs + 30 * 60_000) + "')");
+        page.awaits("document.querySelector('.readout').innerText.endsWith(': 40 events')");
+        page.awaits("document.querySelectorAll('.events [role=option]').length === 41");
+
+        page.value("document.querySelector('.brand').focus()");
+        page.tabTo(".bars");
+        page.press("End");
+        page.press("ArrowLeft");
+        page.press("Enter");
+        page.awaits("location.hash.endsWith('from=" + (firstMs + 58 * 60_000) + "')");
+        page.awaits("document.querySelectorAll('.events [role=option]').length === 1");
+
+        open("#stream=charted&search=40");
+        page.awaitText("All events per 1 min, not only the matches");
+        page.press("Home");
+        page.press("Enter");
+        page.awaits("location.hash.includes('search=40') && location.hash.includes('from=" + firstMs + "')");
+    }
+
+    @Test
+    void anEmptyStreamHasNoChartAndAnEstimateIsCalledOne() {
+        assertEquals(201, SERVER.api().put("dense", "{}").status());
+        open("#stream=dense");
+        page.awaitText("0 events appended");
+        assertEquals(0, page.value("document.querySelectorAll('.chart, .tide').length"));
+        assertEquals(
+                201,
+                SERVER.api().append("dense", Collections.nCopies(10_000, "1")).status());
+        page.awaitText(", estimated");
+        page.awaitText("peak about");
     }
 
     @Test

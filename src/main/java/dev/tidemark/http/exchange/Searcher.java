@@ -16,6 +16,11 @@ public final class Searcher implements Search.Client {
         this.isThere = isThere;
     }
 
+    /** The client of a request that gets its answer in one piece. */
+    public static Search.Client whileUnanswered(Exchange exchange) {
+        return new Searcher(exchange, () -> !exchange.answered());
+    }
+
     /** The search of a request. It stops when {@code isThere} says false. */
     public static Search search(
             Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
