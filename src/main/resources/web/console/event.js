@@ -1,11 +1,13 @@
-// One event, opened: its payload indented, as it was sent, or as bytes.
+// One event, opened: its payload indented, as it was sent, or as bytes. A click on a value of JSON filters by it.
 
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, curl, streamPath } from './api.js';
 import { copyButton } from './copy.js';
 import { bytes, dateTime, timeOf } from './format.js';
 import { dump, indented } from './message.js';
+import { choosable } from './painted.js';
 import { changed } from './place.js';
+import { narrow } from './searchbox.js';
 
 /** So much is shown at once; the rest waits for a click. */
 const SHOWN = 32 << 10;
@@ -57,7 +59,7 @@ export class OpenEvent {
               ${forms.map(name => html`<a href=${changed({ as: name })} aria-current=${name === form}>${FORMS[name]}</a>`)}
               <span class="quiet">${bytes(this.#payload.length)}</span>
             </nav>
-            <pre tabindex="0" aria-label="Payload">${this.#text(form)}</pre>
+            <pre tabindex="0" aria-label="Payload">${this.#text(form, isJson)}</pre>
             ${
               this.#payload.length > SHOWN && !this.#whole
                 ? html`<button @click=${() => this.#showAll()}>Show all ${bytes(this.#payload.length)}</button>`
@@ -77,16 +79,16 @@ export class OpenEvent {
   }
 
   /** The payload in a form. It is made once, because the page is drawn time and again. */
-  #text(form) {
-    return (this.#shown[form] ??= this.#make(form));
+  #text(form, isJson) {
+    return (this.#shown[form] ??= this.#make(form, isJson));
   }
 
-  #make(form) {
+  #make(form, isJson) {
     const part = this.#whole ? this.#payload : this.#payload.subarray(0, SHOWN);
     if (form === 'bytes') {
       return dump(this.#whole ? part : part.subarray(0, SHOWN / 8));
     }
     const text = new TextDecoder().decode(part);
-    return form === 'indented' ? indented(text) : text;
+    return isJson ? choosable(form === 'indented' ? indented(text) : text, narrow) : text;
   }
 }

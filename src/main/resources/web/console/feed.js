@@ -15,7 +15,9 @@ const NOT_AUTHORISED = 4501;
 export class Feed {
   /** `connecting`, `open`, `broken` (it will resume), or `ended`. */
   state = 'connecting';
-  /** Why it has ended. */
+  /** True once all older events have come. */
+  caughtUp = false;
+  /** Why it has ended or is broken, if the server has said so. */
   reason = '';
   #messages = [];
   #characters = 0;
@@ -25,11 +27,12 @@ export class Feed {
   #timer = 0;
 
   /**
+   * @param filter empty for none
    * @param start where to begin: a query such as `tail=300` or `after=CURSOR`
    * @param arrived called when there is something to take, or another state
    */
-  constructor(stream, start, arrived) {
-    this.path = streamPath(stream, '/subscribe?heartbeat=15&');
+  constructor(stream, filter, start, arrived) {
+    this.path = streamPath(stream, `/subscribe?${new URLSearchParams({ heartbeat: 15, ...(filter && { filter }) })}&`);
     this.start = start;
     this.arrived = arrived;
     this.#connect();
@@ -44,13 +47,16 @@ export class Feed {
 
   #receive(text) {
     const message = apart(text);
-    this.#tries = 0;
     if (message.cursor) {
       this.start = `after=${message.cursor}`;
     }
     if (message.type === 'hello') {
       this.state = 'open';
+      this.reason = '';
       this.#paused = false;
+      this.#tries = 0;
+    } else if (message.type === 'caught_up') {
+      this.caughtUp = true;
     } else if (message.type === 'event' || message.type === 'gap') {
       this.#messages.push(message);
       this.#characters += text.length;

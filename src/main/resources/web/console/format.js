@@ -29,6 +29,19 @@ export function events(number) {
   return number === 1 ? '1 event' : `${count(number)} events`;
 }
 
+const REASONS = {
+  expired: 'removed by retention',
+  lost: 'lost',
+  skipped: 'skipped',
+  damaged: 'unreadable, because a file of the archive is damaged',
+  reset: 'gone with an earlier stream of this name',
+};
+
+/** A gap in words. */
+export function missing(gap) {
+  return `${gap.events ? events(gap.events) : 'Some events'} here ${gap.events === 1 ? 'is' : 'are'} ${REASONS[gap.reason]}`;
+}
+
 export function bytes(number) {
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let unit = 0;

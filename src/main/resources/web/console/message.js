@@ -3,22 +3,26 @@
 
 const DATA = ',"data":';
 
-/** So much of a payload stands in a row. The whole is fetched when somebody opens the event. */
-const SHOWN = 240;
+/** So much of a payload is kept for a row. The whole is fetched when somebody opens the event. */
+const SHOWN = 1000;
 
-/** Takes a message of a subscription, or a line of an answer, apart. An event gets `payload`, the beginning of its text. */
+/** Takes a message of a subscription, or an event of a page, apart. An event gets `payload`, the beginning of its text. */
 export function apart(text) {
+  const { base64, ...message } = whole(text);
+  if (message.payload !== undefined) {
+    message.payload = (base64 === undefined ? message.payload : shownOf(base64, message.content_type)).slice(0, SHOWN);
+  }
+  return message;
+}
+
+/** The same with all of the payload: JSON, text or base64. */
+export function whole(text) {
   const data = text.indexOf(DATA);
   if (data < 0) {
-    const all = JSON.parse(text);
-    const { text: plain, base64, ...message } = all;
-    return plain === undefined && base64 === undefined ? all : { ...message, payload: (plain ?? shownOf(base64, all.content_type)).slice(0, SHOWN) };
+    const { text: plain, ...message } = JSON.parse(text);
+    return { ...message, payload: plain ?? message.base64, isJson: false };
   }
-  const start = data + DATA.length;
-  return {
-    ...JSON.parse(`${text.slice(0, data)}}`),
-    payload: text.slice(start, Math.min(start + SHOWN, text.length - 1)),
-  };
+  return { ...JSON.parse(`${text.slice(0, data)}}`), payload: text.slice(data + DATA.length, -1), isJson: true };
 }
 
 /**

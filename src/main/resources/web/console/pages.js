@@ -1,50 +1,141 @@
-// Reads one page of a stream's history.
+// Reads a stream's history page by page, with or without a filter.
 
 import { ask, streamPath } from './api.js';
-import { apart } from './message.js';
+import { rankOf } from './ids.js';
+import { endOf } from './json.js';
+import { pace } from './pace.js';
 
-/** A page ends after so many events, or so many characters: large events must not freeze the browser. */
+/** Most events in the list. */
 export const ROWS = 400;
-const CHARACTERS_MAX = 8 << 20;
+/** Most events that one request asks for. */
+const LIMIT_MAX = 5000;
+const RETRY_MS = [250, 500, 1000, 2000, 4000];
+const EVENTS = '"events":[';
 
-/**
- * Reads the page that a place names: `after` a cursor, `before` a cursor, `from` a time, or the beginning of the `last` N events.
- *
- * @returns events and gaps, oldest first
- */
-export async function readPage(stream, { after, before, from, last }) {
-  if (last) {
-    return lines(streamPath(stream, `/tail?n=${encodeURIComponent(last)}`));
+/** @typedef {{after?: string, before?: string, from?: string, last?: string}} Range Without a part, it begins with the newest events. */
+/** @typedef {{type: 'gap', from: string | null, to: string | null, reason: string, events?: number}} Gap */
+/** @typedef {string | Gap} Item An event, as the text that the server sent, or a gap. */
+
+export class Pages {
+  /** True once the server has said that no page follows. */
+  ended = false;
+  /** False if the server has left out events, and has named no gap for them. */
+  complete = true;
+  /** Events that a filter was applied to. */
+  looked = 0;
+  /** @type {number | undefined} the time that a search has reached */
+  at;
+  /** @type {string | undefined} the stream's end, if the range begins there */
+  end;
+  #next = null;
+  #gaps = new Set();
+
+  /**
+   * Reads forwards `after` a cursor or `from` a time, and backwards otherwise.
+   *
+   * @param {string} stream
+   * @param {string} filter empty for none
+   * @param {Range} range
+   */
+  constructor(stream, filter, range) {
+    this.stream = stream;
+    this.filter = filter;
+    this.range = range;
+    this.backwards = Boolean(range.last || range.before || !(range.after || range.from));
   }
-  if (before) {
-    return (await lines(path(stream, { before, order: 'desc' }))).reverse();
+
+  /**
+   * Reads the next page, which may be empty. After a failure, the next call reads the same page.
+   *
+   * @param {number} most events
+   * @param {AbortSignal} signal
+   * @returns {Promise<Item[]>} oldest first
+   */
+  async read(most, signal) {
+    const limit = Math.min(most, LIMIT_MAX);
+    const before = this.#next ?? (this.range.last ? undefined : this.range.before);
+    if (this.backwards && !before) {
+      // Only a filtered tail lists its gaps. Pages always do.
+      return this.#tail(this.filter ? limit : 1, signal);
+    }
+    const { after, from } = this.range;
+    const start = this.#next ? { after: this.#next } : from ? { from } : after === 'earliest' ? {} : { after };
+    const query = { limit, on_gap: 'continue', ...(this.backwards ? { order: 'desc', before } : start) };
+    const page = await this.#ask('/events', query, signal);
+    this.complete &&= page.next !== null || page.complete;
+    return this.#take(page, this.backwards ? page.events.reverse() : page.events, page.next);
   }
-  return lines(path(stream, from ? { from } : after === 'earliest' ? {} : { after, on_gap: 'continue' }));
+
+  async #tail(n, signal) {
+    const page = await this.#ask('/tail', { n }, signal);
+    this.end = page.cursor;
+    this.complete = page.complete || Boolean(page.next || page.gaps?.length);
+    return this.#take(page, page.events, page.next ?? (page.events.length === n ? idOf(page.events[0]) : null));
+  }
+
+  #take({ gaps = [], searched }, events, next) {
+    this.#next = next;
+    this.ended = next === null;
+    this.looked += searched?.events ?? 0;
+    this.at = searched?.at ?? this.at;
+    const items = [...events];
+    for (const gap of gaps) {
+      const key = JSON.stringify(gap);
+      if (!this.#gaps.has(key)) {
+        this.#gaps.add(key);
+        items.splice(placeOf(gap, items), 0, { type: 'gap', ...gap });
+      }
+    }
+    return items;
+  }
+
+  /** Tries again for some seconds, while the failure may pass. */
+  async #ask(route, query, signal) {
+    const parameters = new URLSearchParams({ ...query, ...(this.filter && { filter: this.filter }) });
+    for (let tries = 0; ; tries++) {
+      try {
+        const answer = await ask(streamPath(this.stream, `${route}?${parameters}`), { signal });
+        const page = await pageOf(await answer.text());
+        signal.throwIfAborted();
+        return page;
+      } catch (failure) {
+        const mayPass = failure.problem?.retryable ?? (failure.status ?? 500) >= 500;
+        if (signal.aborted || !mayPass || tries === RETRY_MS.length) {
+          throw failure;
+        }
+        await new Promise(resolve => setTimeout(resolve, Math.max(RETRY_MS[tries], failure.problem?.retry_after_ms ?? 0)));
+      }
+    }
+  }
 }
 
-const path = (stream, range) => streamPath(stream, `/events?${new URLSearchParams({ limit: ROWS, ...range })}`);
-
-async function lines(path) {
-  const answer = await ask(path, { headers: { Accept: 'application/x-ndjson' } });
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  const messages = [];
-  let characters = 0;
-  let rest = '';
-  while (messages.length < ROWS && characters < CHARACTERS_MAX) {
-    const { done, value } = await reader.read();
-    if (done) {
-      return messages;
-    }
-    characters += value.length;
-    const parts = (rest + value).split('\n');
-    rest = parts.pop();
-    messages.push(
-      ...parts
-        .filter(line => line !== '')
-        .map(apart)
-        .filter(message => message.id || message.type === 'gap'),
-    );
+/** Parses a page, but leaves each event a text. */
+async function pageOf(text) {
+  const events = [];
+  let at = text.indexOf(EVENTS) + EVENTS.length;
+  while (text[at] === '{') {
+    const end = endOf(text, at);
+    events.push(text.slice(at, end));
+    at = text[end] === ',' ? end + 1 : end;
+    await pace();
   }
-  reader.cancel();
-  return messages.slice(0, ROWS);
+  return { ...JSON.parse(`{${EVENTS}${text.slice(at)}`), events };
+}
+
+const idOf = event => /"id":"([^"]+)"/.exec(event)[1];
+
+/** The index of the first item behind a gap. */
+function placeOf({ from }, items) {
+  const rank = from ? rankOf(from) : -1n;
+  let low = 0;
+  for (let high = items.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    const id = typeof items[middle] === 'string' ? idOf(items[middle]) : items[middle].from;
+    if (id && rankOf(id) > rank) {
+      high = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  return low;
 }

@@ -1,12 +1,18 @@
-// The events of one stream: live, held, or a page of the past.
+// The events of one stream, or those that a search finds: live, held, or a page of the past.
 
 import { html } from '../lit-html/lit-html.js';
+import { Download } from './download.js';
 import { Feed } from './feed.js';
 import { count, dateTime, timeOf } from './format.js';
 import { placeFor } from './goto.js';
-import { changed, go, link, place, replace } from './place.js';
-import { readPage, ROWS } from './pages.js';
+import { idBefore } from './ids.js';
+import { apart } from './message.js';
+import { Pages, ROWS } from './pages.js';
+import { changed, go, place, replace, within } from './place.js';
+import { filterOf } from './query.js';
 import { Rows } from './rows.js';
+import { Search } from './search.js';
+import { SearchBox } from './searchbox.js';
 
 /** The list changes this often at most. More often costs the browser much, and nobody sees it. */
 const TAKE_MS = 40;
@@ -19,7 +25,14 @@ export class Reader {
   gaps = [];
   /** Events that were ever appended, as far as known. */
   appended = 0;
+  /** `live`, `held` where it was live, or `page`. A live search gets its feed with its first answer. */
+  #mode = 'page';
   #feed = null;
+  /** Reads the history that the list shows, or the page to which it will turn. */
+  #search = null;
+  #filter = '';
+  /** Where a held feed goes on, if that is further than the last row. */
+  #resume = null;
   #shown = null;
   #said = '';
   #heldAt = 0;
@@ -30,81 +43,119 @@ export class Reader {
     this.stream = stream;
     this.draw = draw;
     this.rows = new Rows(() => this.#hold(), picked);
+    this.box = new SearchBox(() => this.#again());
+    this.download = new Download(stream, draw);
     document.addEventListener('keydown', this.#keys);
   }
 
   close() {
     this.#stop();
+    this.#search?.stop();
+    this.download.close();
     document.removeEventListener('keydown', this.#keys);
   }
 
   /** The time that the reader looks at; null while it follows. */
   get here() {
-    return this.#feed ? null : timeOf(this.rows.first?.id);
+    return this.#mode === 'live' ? null : timeOf(this.rows.first?.id);
   }
 
   // ---- places
 
   /** Shows the events that a place names, if these aren't shown already. */
-  async go(to) {
-    const wanted = key(to);
-    if (wanted === this.#shown) {
-      return;
+  go(to) {
+    this.box.show(to.search ?? '');
+    if (key(to) !== this.#shown) {
+      this.#filter = filterOf(to.search ?? '');
+      this.#search?.stop();
+      this.#search = null;
+      this.#begin(to);
+      if (this.#mode === 'live' && !this.#filter) {
+        this.#follow(`tail=${ROWS}`);
+      } else {
+        this.#read(to, messages => this.#show(messages));
+      }
     }
-    this.#shown = wanted;
+    this.rows.arrange(to.columns);
+  }
+
+  /** Searches anew. A list that was only held goes back to the newest events. */
+  #again() {
+    const address = this.#mode === 'held' ? within({}) : location.hash;
+    this.#shown = null;
+    replace(address);
+    this.go(place());
+  }
+
+  /** Empties the list for a place. */
+  #begin(to) {
     this.#stop();
-    if (wanted === '') {
-      this.rows.show([], null);
-      this.#follow(`tail=${ROWS}`);
-      return;
-    }
-    const messages = await this.#read(to);
-    if (messages && wanted === this.#shown) {
-      this.#show(messages, to);
-    }
-  }
-
-  async #read(to) {
-    try {
-      return await readPage(this.stream, to);
-    } catch (refused) {
-      this.#said = refused.message;
-      this.draw();
-      return null;
-    }
-  }
-
-  #show(messages, to) {
-    this.#note(messages);
-    this.rows.follow(false);
-    this.rows.show(messages, to.after === 'earliest' ? null : (to.after ?? null));
-    this.rows.choose(place().event);
+    this.#shown = key(to);
+    this.#mode = PARTS.some(part => to[part]) ? 'page' : 'live';
+    this.#resume = null;
+    this.#said = '';
     this.#heldAt = 0;
-    const begin = messages.find(({ at }) => at)?.at;
-    this.#said = messages.length === 0 ? 'There is nothing in this part of the stream.' : begin ? `From ${dateTime(begin)} on.` : '';
-    this.draw();
+    this.rows.clear();
+    this.rows.follow(this.#mode === 'live');
   }
 
-  /** Turns the page, and stays if there is no other. */
-  async #turn(to, none) {
-    const messages = await this.#read(to);
-    if (messages?.some(message => message.id)) {
-      this.#stop();
-      this.#shown = key(to);
-      this.#show(messages, to);
-      go(link({ stream: this.stream, ...to }));
-    } else if (messages) {
-      this.#said = none;
-      this.draw();
+  /** Reads a page of the list, which may take many requests. */
+  #read(range, take) {
+    this.#search?.stop();
+    // Of the last N events, the list shows the first ones.
+    const most = range.last ? ROWS : Infinity;
+    const taken = items => take(items.slice(0, most).map(item => (typeof item === 'string' ? apart(item) : item)));
+    this.#search = new Search(new Pages(this.stream, this.#filter, range), Number(range.last) || ROWS, taken, this.draw);
+    this.#search.run();
+  }
+
+  /** Adds a part of the history to the list. */
+  #show(messages) {
+    const { pages } = this.#search;
+    this.#note(messages);
+    if (pages.backwards) {
+      this.rows.addOlder(messages, this.#mode === 'page');
+    } else {
+      this.rows.add(messages);
     }
+    if (this.#mode === 'live' && !this.#feed) {
+      this.#follow(`after=${pages.end}`);
+    } else if (this.#mode === 'held') {
+      this.#pin();
+    }
+  }
+
+  /** Turns the page when the first event of the other one has come. If there is none, the list stays, and gets the gaps that were met. */
+  #turn(to, none) {
+    const gaps = [];
+    let turned = false;
+    this.#said = '';
+    this.#read(to, messages => {
+      const { backwards, ended, complete } = this.#search.pages;
+      if (turned) {
+        this.#show(messages);
+      } else if (messages.some(({ id }) => id)) {
+        turned = true;
+        this.#begin({ search: place().search, ...to });
+        this.#show(backwards ? [...messages, ...gaps] : [...gaps, ...messages]);
+        go(within(to));
+      } else {
+        gaps.splice(backwards ? 0 : gaps.length, 0, ...messages);
+        if (ended) {
+          this.#show(gaps.filter(gap => !this.rows.has(gap)));
+          this.#said = complete ? none : '';
+        }
+      }
+    });
   }
 
   // ---- following
 
   #follow(start) {
     this.#said = '';
+    this.#mode = 'live';
     this.rows.follow(true);
-    this.#feed = new Feed(this.stream, start, () => this.#soon());
+    this.#feed = new Feed(this.stream, this.#filter, start, () => this.#soon());
     this.draw();
   }
 
@@ -120,6 +171,10 @@ export class Reader {
     if (messages.length > 0) {
       this.#note(messages);
       this.rows.add(messages);
+      if (this.rows.before && this.#search?.isOpen && this.#search.pages.end) {
+        // Rows have made room, so older matches would no longer border on the list.
+        this.#search.stop('full');
+      }
     }
     if (feed?.waiting > 0) {
       this.#soon();
@@ -142,31 +197,47 @@ export class Reader {
     this.#feed = null;
   }
 
-  /** Stops the list. The address now names what is shown. */
+  /** Stops the list. A search for older events goes on. */
   #hold() {
     if (this.#feed) {
+      this.#resume = this.#filter && this.#feed.waiting === 0 ? this.#feed.start : null;
       this.#stop();
+      this.#mode = 'held';
       this.rows.follow(false);
       this.#heldAt = this.appended;
       this.#said = '';
-      const to = { after: this.rows.before ?? 'earliest' };
-      this.#shown = key(to);
-      replace(changed(to));
+      this.#pin();
       this.draw();
+    }
+  }
+
+  /** Lets the address name what a held list shows. */
+  #pin() {
+    const { before, first } = this.rows;
+    if (first || !this.#filter) {
+      const after = before ?? (first ? idBefore(first.id) : 'earliest');
+      this.#shown = key({ search: place().search, after });
+      replace(changed({ after }));
     }
   }
 
   /** Resumes after the last event of the list, so nothing is missing. */
   #goOn() {
-    const last = this.rows.last;
-    this.#stop();
-    this.#shown = '';
-    this.#follow(last ? `after=${last.cursor}` : `tail=${ROWS}`);
+    const start = this.#resume ?? (this.rows.last && `after=${this.rows.last.cursor}`);
+    if (!this.#search?.pages.end || this.#mode === 'page') {
+      this.#search?.stop();
+      this.#search = null;
+    }
+    this.#shown = start ? key({ search: place().search }) : null;
+    if (start) {
+      this.#follow(start);
+    }
     replace(changed(Object.fromEntries(PARTS.map(part => [part, '']))));
+    this.go(place());
   }
 
   #toggle() {
-    if (this.#feed) {
+    if (this.#mode === 'live') {
       this.#hold();
     } else {
       this.#goOn();
@@ -174,38 +245,50 @@ export class Reader {
   }
 
   #key(event) {
-    const busy = event.target.closest('input, textarea, select, button, a, pre, code');
-    if (event.key === ' ' && !busy) {
+    if (event.key === ' ' && !event.target.closest('input, textarea, select, button, a, pre, code') && !event.defaultPrevented) {
       event.preventDefault();
       this.#toggle();
+    } else if (event.key === '/' && !event.target.closest('input, textarea, select') && !event.ctrlKey && !event.metaKey) {
+      event.preventDefault();
+      this.box.input.focus();
     }
   }
 
   // ---- view
 
   view() {
-    const { first, last } = this.rows;
-    const older = () => this.#turn({ before: first?.provisional ? first.id : first?.cursor }, 'These are the oldest events.');
-    const newer = () => this.#turn({ after: last?.cursor }, 'These are the newest events. Go on to follow.');
+    const { first, last, hasColumns } = this.rows;
+    const live = this.#mode === 'live';
+    const kind = this.#filter ? 'matches' : 'events';
+    const older = () => this.#turn({ before: first?.provisional ? first.id : first?.cursor }, `These are the oldest ${kind}.`);
+    const newer = () => this.#turn({ after: last?.cursor }, `These are the newest ${kind}. Go on to follow.`);
     return html`<section class="reader" aria-label="Events">
+      ${this.box.view(this.#search)}
       <div class="tools">
-        <button class="hold ${this.#feed ? '' : 'main'}" title="Space" @click=${() => this.#toggle()}>${this.#feed ? 'Hold' : 'Go on'}</button>
-        <button @click=${older} ?disabled=${!first}>Older</button>
-        <button @click=${newer} ?disabled=${!last || this.#feed !== null}>Newer</button>
-        <button @click=${() => this.#newest()} ?disabled=${this.#feed !== null}>Newest</button>
+        <button class="hold ${live ? '' : 'main'}" title="Space" ?disabled=${live && !this.#feed} @click=${() => this.#toggle()}>${
+          live ? 'Hold' : 'Go on'
+        }</button>
+        <button class="older" @click=${older} ?disabled=${!first}>Older</button>
+        <button class="newer" @click=${newer} ?disabled=${!last || live}>Newer</button>
+        <button @click=${() => this.#newest()} ?disabled=${live}>Newest</button>
+        <button class="arrange" aria-pressed=${hasColumns} @click=${() => replace(changed({ columns: hasColumns ? 'off' : 'on' }))}>Columns</button>
+        <button class="save" aria-expanded=${this.download.isOpen} @click=${() => this.download.toggle()}>Download</button>
         <form @submit=${event => this.#goTo(event)}>
           <input
             name="to" class="goto" placeholder="Go to 10:00, 5m, last 500, a cursor" autocomplete="off"
             aria-label="Go to a time, an age, the last N events, an id or a cursor">
         </form>
       </div>
+      ${this.download.view(this.rows)}
       <p class="state" role="status">${this.#sentence()}</p>
       ${this.rows.element}
     </section>`;
   }
 
   #newest() {
-    go(link({ stream: this.stream }));
+    this.#shown = null;
+    go(within({}));
+    this.go(place());
   }
 
   #goTo(event) {
@@ -213,7 +296,7 @@ export class Reader {
     const to = placeFor(event.target.elements.to.value);
     if (to) {
       event.target.reset();
-      go(link({ stream: this.stream, ...to, ...(to.event && { from: timeOf(to.event) }) }));
+      go(within({ ...to, ...(to.event && { from: timeOf(to.event) }) }));
     } else {
       this.#said = 'Go to a time (10:00, 2026-12-17 10:00), an age (5m), last 500, an id or a cursor.';
       this.draw();
@@ -221,25 +304,46 @@ export class Reader {
   }
 
   #sentence() {
+    const search = this.#search;
     if (this.#said) {
       return this.#said;
     }
-    if (!this.#feed) {
-      const newer = this.#heldAt > 0 ? this.appended - this.#heldAt : 0;
-      return newer > 0
-        ? `Held. Nothing gets lost: about ${count(newer)} newer events wait.`
-        : 'Held. Nothing gets lost: Go on resumes here.';
+    // A search reports below its field.
+    if (search && !this.#filter && (search.failure || !search.pages.complete)) {
+      return search.failure?.message ?? 'A part of the stream couldn’t be read, so events may be missing here.';
+    }
+    return this.#mode === 'page' ? this.#ofPage(search) : this.#mode === 'held' ? this.#ofHeld() : this.#ofFeed(this.#feed);
+  }
+
+  #ofPage({ state }) {
+    const { first } = this.rows;
+    if (first) {
+      return first.message.at ? `From ${dateTime(first.message.at)} on.` : 'Held. Nothing gets lost: Go on resumes here.';
+    }
+    const none = this.#filter ? 'Nothing matches in this part of the stream.' : 'There is nothing in this part of the stream.';
+    return state === 'ended' ? none : state === 'running' ? 'Reading.' : 'Not live.';
+  }
+
+  #ofHeld() {
+    const newer = this.#heldAt > 0 && !this.#filter ? this.appended - this.#heldAt : 0;
+    return newer > 0 ? `Held. Nothing gets lost: about ${count(newer)} newer events wait.` : 'Held. Nothing gets lost: Go on resumes here.';
+  }
+
+  #ofFeed(feed) {
+    if (!feed) {
+      return this.#search.state === 'running' ? 'Connecting.' : 'Not live.';
     }
     return {
       connecting: 'Connecting.',
-      open: 'Live. Scroll up or press Space to hold.',
-      broken: 'The connection broke. The list will resume after its last event.',
-      ended: this.#feed.reason || 'The subscription ended.',
-    }[this.#feed.state];
+      open: this.#filter && !feed.caughtUp ? 'Searching the newer events.' : 'Live. Scroll up or press Space to hold.',
+      broken: `The connection broke${feed.reason && ` (${feed.reason})`}. The list will resume after its last event.`,
+      ended: feed.reason || 'The subscription ended.',
+    }[feed.state];
   }
 }
 
 const key = to =>
-  PARTS.filter(part => to[part])
+  ['search', ...PARTS]
+    .filter(part => to[part])
     .map(part => `${part}=${to[part]}`)
     .join('&');

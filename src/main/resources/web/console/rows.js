@@ -1,27 +1,29 @@
 // The list of events. It is drawn by hand, not by a template: at hundreds of events a second, only what is new may cost anything, and
 // what somebody reads or selects must stay where it is.
 
-import { clock, dateTime, events } from './format.js';
+import { Columns, suitColumns } from './columns.js';
+import { clock, dateTime, missing } from './format.js';
 import { ROWS } from './pages.js';
+import { painted } from './painted.js';
+import { narrow } from './searchbox.js';
 
 /** Old rows go in one step, because each step moves all that stay, and that is dear. */
 const KEPT = 300;
 const DAY_MS = 86400e3;
-const REASONS = {
-  expired: 'removed by retention',
-  lost: 'lost',
-  skipped: 'skipped',
-  damaged: 'unreadable, because a file of the archive is damaged',
-  reset: 'gone with an earlier stream of this name',
-};
+/** Characters of a payload in a row of text. */
+const SHOWN = 240;
 
 export class Rows {
   element = document.createElement('div');
-  /** The cursor before the first row; null if nothing is before it. */
+  /** The cursor of the last row that has made room; null if none has. */
   before = null;
   #rows = [];
   #following = true;
   #chosen = null;
+  /** `on`, `off`, or undefined if the events decide. */
+  #wish;
+  /** Null for rows of text; undefined until the first event has come. */
+  #columns;
 
   /**
    * @param left called when somebody scrolls up, away from the newest events, or begins to select text or an event
@@ -48,7 +50,17 @@ export class Rows {
     this.element.addEventListener('click', event => {
       const row = this.#rows.find(({ node }) => node === event.target.closest('[role=option]'));
       if (row?.id && getSelection().isCollapsed) {
-        picked(row.id);
+        const { condition } = event.target.dataset;
+        if (condition) {
+          narrow(condition);
+        } else {
+          picked(row.id);
+        }
+      }
+    });
+    this.element.addEventListener('pointerover', ({ target, buttons }) => {
+      if (buttons === 0 && getSelection().isCollapsed) {
+        paint(this.#rows.find(({ node }) => node === target.closest('[role=option]')));
       }
     });
     this.element.addEventListener('keydown', event => this.#key(event));
@@ -74,35 +86,95 @@ export class Rows {
     return this.#rows.find(row => row.cursor);
   }
 
+  get hasColumns() {
+    return Boolean(this.#columns);
+  }
+
   /** Adds newer events and gaps. The oldest rows make room. */
   add(messages) {
-    const fresh = document.createDocumentFragment();
-    for (const message of messages) {
-      const row = newRow(message);
-      this.#mark(row);
-      this.#rows.push(row);
-      fresh.append(row.node);
-    }
-    this.element.append(fresh);
-    if (this.#rows.length > ROWS) {
+    this.#append(messages);
+    if (this.#rows.length > ROWS && this.#following) {
       for (const { node, cursor } of this.#rows.splice(0, this.#rows.length - KEPT)) {
         this.before = cursor ?? this.before;
         node.remove();
       }
     }
     this.#point();
-    if (this.#following) {
-      this.element.scrollTop = this.element.scrollHeight;
+    this.follow(this.#following);
+  }
+
+  /**
+   * Adds older events and gaps.
+   *
+   * @param {boolean} atTop true to show the oldest row, and to let the newest make room; else what is in sight stays there
+   */
+  addOlder(messages, atTop) {
+    const distance = atTop ? 0 : this.#distance();
+    const rows = this.#made(messages);
+    const nodes = rows.map(({ node }) => node);
+    this.#rows.unshift(...rows);
+    if (this.#columns) {
+      this.#columns.head.after(...nodes);
+    } else {
+      this.element.prepend(...nodes);
+    }
+    if (atTop) {
+      this.#rows.splice(ROWS).forEach(({ node }) => node.remove());
+    }
+    this.#point();
+    this.element.scrollTop = atTop ? 0 : this.element.scrollHeight - this.element.clientHeight - distance;
+  }
+
+  /** True if the list shows this gap. */
+  has(gap) {
+    return this.#rows.some(({ message }) => message.type === 'gap' && message.from === gap.from && message.to === gap.to);
+  }
+
+  clear() {
+    this.#rows = [];
+    this.#columns = undefined;
+    this.before = null;
+    this.element.classList.remove('columns');
+    this.element.replaceChildren();
+    this.#point();
+  }
+
+  /** Shows the same events in columns (`on`), as text (`off`), or as suits them. */
+  arrange(wish) {
+    if (wish !== this.#wish) {
+      this.#wish = wish;
+      const { before } = this;
+      const { scrollTop } = this.element;
+      const messages = this.#rows.map(({ message }) => message);
+      this.clear();
+      this.before = before;
+      this.#append(messages);
+      this.#point();
+      this.element.scrollTop = this.#following ? this.element.scrollHeight : scrollTop;
     }
   }
 
-  /** Shows other events in place of all. */
-  show(messages, before) {
-    this.#rows = [];
-    this.element.replaceChildren();
-    this.add(messages);
-    this.before = before;
-    this.element.scrollTop = 0;
+  #append(messages) {
+    const rows = this.#made(messages);
+    this.#rows.push(...rows);
+    this.element.append(...rows.map(({ node }) => node));
+  }
+
+  #made(messages) {
+    const events = messages.filter(({ id }) => id);
+    if (this.#columns === undefined && events.length > 0) {
+      this.#columns = (this.#wish ? this.#wish === 'on' : suitColumns(events)) ? new Columns() : null;
+      if (this.#columns) {
+        this.element.classList.add('columns');
+        this.element.prepend(this.#columns.head);
+      }
+    }
+    const rows = messages.map(message => newRow(message, this.#columns));
+    rows.forEach(row => this.#mark(row));
+    if (this.#columns) {
+      this.element.style.setProperty('--columns', this.#columns.template);
+    }
+    return rows;
   }
 
   /** Marks the event that is open. */
@@ -129,10 +201,25 @@ export class Rows {
     }
   }
 
+  /** Up and down choose an event, left and right one of its values, and Enter filters by that. */
   #key(event) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step) {
+    const sideways = !event.altKey && !event.metaKey && { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+    const row = this.#rows.find(({ node }) => node.id === 'chosen');
+    const aimed = this.element.querySelector('.aimed');
+    if (event.key === 'Enter' && row?.node.contains(aimed)) {
+      narrow(aimed.dataset.condition);
+    } else if (sideways && row) {
       event.preventDefault();
+      paint(row);
+      const values = [...row.node.querySelectorAll('.value')];
+      const next = values[Math.max(0, Math.min(values.length - 1, values.indexOf(aimed) + sideways))];
+      aimed?.classList.remove('aimed');
+      next?.classList.add('aimed');
+      next?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    } else if (step) {
+      event.preventDefault();
+      aimed?.classList.remove('aimed');
       const chosen = this.#rows.findIndex(({ node }) => node.id === 'chosen');
       const events = this.#rows.filter(row => row.id);
       const at = chosen < 0 ? events.length : events.indexOf(this.#rows[chosen]) + step;
@@ -146,15 +233,28 @@ export class Rows {
   }
 }
 
-function newRow({ id, cursor, at, payload, provisional, late, events: missing, reason }) {
+function newRow(message, columns) {
+  const { id, cursor, at, payload, isJson, provisional, late } = message;
   const node = document.createElement('div');
   node.setAttribute('role', 'option');
   node.setAttribute('aria-selected', 'false');
   node.className = id ? (provisional ? 'provisional' : late ? 'late' : '') : 'gap';
   const time = document.createElement('time');
   time.textContent = at === undefined ? (id ?? '') : Date.now() - at < DAY_MS ? clock(at) : dateTime(at);
-  const text = document.createElement('span');
-  text.textContent = id ? payload : `${missing ? events(missing) : 'Some events'} here ${missing === 1 ? 'is' : 'are'} ${REASONS[reason]}`;
-  node.append(time, text);
-  return { node, id, cursor, provisional };
+  const cells = id && columns?.cells(time.textContent, isJson ? payload : '');
+  const text = cells ? null : document.createElement('span');
+  if (text) {
+    text.className = 'across';
+    text.textContent = id ? payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ') : missing(message);
+  }
+  node.append(time, ...(cells || [text]));
+  return { node, id, cursor, provisional, message, unpainted: isJson ? text : null };
+}
+
+/** Makes the values of a row of text choosable. That is done only when somebody points at it, so that following stays cheap. */
+function paint(row) {
+  if (row?.unpainted) {
+    row.unpainted.replaceChildren(painted(row.unpainted.textContent));
+    row.unpainted = null;
+  }
 }

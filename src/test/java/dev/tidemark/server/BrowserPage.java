@@ -152,7 +152,23 @@ final class BrowserPage implements AutoCloseable {
     void press(String key) {
         String text = key.equals("Enter") ? "\r" : key.equals("Space") ? " " : "";
         String name = key.equals("Space") ? " " : key;
-        int code = Map.of("Enter", 13, "Space", 32, "Tab", 9, "ArrowUp", 38, "ArrowLeft", 37, "Home", 36, "End", 35)
+        int code = Map.of(
+                        "Enter",
+                        13,
+                        "Space",
+                        32,
+                        "Tab",
+                        9,
+                        "ArrowUp",
+                        38,
+                        "ArrowLeft",
+                        37,
+                        "ArrowRight",
+                        39,
+                        "Home",
+                        36,
+                        "End",
+                        35)
                 .get(key);
         JsonObject event = JsonObject.of("key", name, "code", key, "windowsVirtualKeyCode", code, "text", text);
         call("Input.dispatchKeyEvent", event.copy().put("type", text.isEmpty() ? "rawKeyDown" : "keyDown"));
@@ -205,6 +221,27 @@ final class BrowserPage implements AutoCloseable {
                 .put("y", box.getDouble("y") + box.getDouble("height") / 2);
         call("Input.dispatchMouseEvent", event.copy().put("type", "mousePressed"));
         call("Input.dispatchMouseEvent", event.copy().put("type", "mouseReleased"));
+    }
+
+    /** Brings an element into sight, and clicks its middle. */
+    void click(String selector) {
+        awaits("document.querySelector(`" + selector + "`)");
+        value("document.querySelector(`" + selector + "`).scrollIntoView({ block: 'nearest' })");
+        clickAt(selector, 0.5);
+    }
+
+    /** Moves the mouse over an element. */
+    void pointAt(String selector) {
+        JsonObject box = new JsonObject(
+                (String) value("JSON.stringify(document.querySelector(`" + selector + "`).getBoundingClientRect())"));
+        call(
+                "Input.dispatchMouseEvent",
+                JsonObject.of("type", "mouseMoved", "x", box.getDouble("x") + 2, "y", box.getDouble("y") + 2));
+    }
+
+    /** Lets the browser save downloads in a folder. */
+    void downloadTo(Path folder) {
+        call("Browser.setDownloadBehavior", JsonObject.of("behavior", "allow", "downloadPath", folder.toString()));
     }
 
     void dark(boolean dark) {

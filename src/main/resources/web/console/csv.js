@@ -1,0 +1,86 @@
+// Events as CSV (RFC 4180), with a column for each field.
+
+import { fieldsOf, stringOf } from './json.js';
+
+/** An event with fields beyond these columns also has its whole payload in the column `event_payload`. */
+export const FIELD_COLUMNS_MAX = 200;
+
+/**
+ * A cell that a spreadsheet takes for text. An apostrophe goes before anything that could begin a formula. There are always quotes,
+ * because some spreadsheets also split at semicolons.
+ *
+ * @param {string} text
+ */
+export const textCell = text => `"${/^(\s*[=+\-@]|[\t\r])/.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`;
+
+/** @param {{kind: string, text: string}} value */
+const valueCell = ({ kind, text }) => (kind === 'number' || kind === 'word' ? text : textCell(kind === 'string' ? stringOf(text) : text));
+
+/** @typedef {{text: string, cells: number}} Row Lacks the cells of columns that were found later. */
+
+export class Csv {
+  #names = ['event_id', 'event_time'];
+  /** @type {Map<string, number>} */
+  #indexes = new Map();
+  #fieldColumns = 0;
+
+  /**
+   * @param {{id: string, at?: number}} event
+   * @param {string} payload
+   * @param {boolean} isJson
+   * @returns {Row}
+   */
+  event({ id, at }, payload, isJson) {
+    const cells = [id, at === undefined ? '' : new Date(at).toISOString()];
+    const fields = fieldsOf(isJson ? payload : '');
+    let isWhole = fields.size > 0;
+    for (const [key, field] of fields) {
+      if (!this.#indexes.has(key) && this.#fieldColumns < FIELD_COLUMNS_MAX) {
+        this.#fieldColumns++;
+        this.#column(key, field.path.join('.'));
+      }
+      const index = this.#indexes.get(key);
+      if (index === undefined) {
+        isWhole = false;
+      } else {
+        cells[index] = valueCell(field);
+      }
+    }
+    if (!isWhole) {
+      cells[this.#column('event_payload')] = isJson && /^\s*[-\d]/.test(payload) ? payload.trim() : textCell(payload);
+    }
+    return rowOf(cells);
+  }
+
+  /**
+   * A row that is no event, and tells of missing ones.
+   *
+   * @param {string} text
+   * @returns {Row}
+   */
+  note(text) {
+    const cells = [''];
+    cells[this.#column('missing_events')] = textCell(text);
+    return rowOf(cells);
+  }
+
+  /** @param {string} key */
+  #column(key, name = key) {
+    const index = this.#indexes.get(key) ?? this.#names.push(name) - 1;
+    this.#indexes.set(key, index);
+    return index;
+  }
+
+  /** The first line. Like `line`, it is asked for when all rows are made. */
+  get head() {
+    return `${this.#names.map(textCell).join(',')}\r\n`;
+  }
+
+  /** @param {Row} row */
+  line({ text, cells }) {
+    return `${text}${','.repeat(this.#names.length - cells)}\r\n`;
+  }
+}
+
+/** @param {string[]} cells may have holes */
+const rowOf = cells => ({ text: cells.join(','), cells: cells.length });

@@ -1,0 +1,121 @@
+// Downloads the present view. The file is made in the browser, because a link to the server couldn't carry a token.
+
+// @ts-expect-error The build puts lit-html there.
+import { html, nothing } from '../lit-html/lit-html.js';
+import { CHARACTERS_MAX, EVENTS_MAX, Export } from './export.js';
+import { count, dateTime, events, timeOf } from './format.js';
+import { Pages } from './pages.js';
+import { place } from './place.js';
+import { filterOf } from './query.js';
+
+/** Time for the browser to take the file. */
+const KEPT_MS = 60e3;
+
+export class Download {
+  isOpen = false;
+  /** @type {Export | null} */
+  #running = null;
+  #wholeStream = false;
+  #closed = false;
+  #result = { text: '', isTrouble: false };
+
+  /**
+   * @param {string} stream
+   * @param {() => void} draw
+   */
+  constructor(stream, draw) {
+    this.stream = stream;
+    this.draw = draw;
+  }
+
+  toggle() {
+    this.isOpen = !this.isOpen;
+    this.draw();
+  }
+
+  close() {
+    this.#closed = true;
+    this.#running?.stop();
+  }
+
+  /** @param {'ndjson' | 'csv'} format */
+  async #start(format) {
+    if (this.#running) {
+      return;
+    }
+    const { search = '', after, before, from, last } = place();
+    const pages = new Pages(this.stream, filterOf(search), this.#wholeStream ? {} : { after, before, from, last });
+    const made = (this.#running = new Export(pages, format, this.draw));
+    this.draw();
+    try {
+      const file = await made.file();
+      const name = `${this.stream.replace(/[^\p{L}\p{N}_-]+/gu, '_')}${made.lack ? '-incomplete' : ''}.${format}`;
+      if (!this.#closed) {
+        save(file, name);
+      }
+      this.#result = { text: `${name} has ${events(made.events)}. ${made.lack || 'Nothing is missing.'}`, isTrouble: made.lack !== '' };
+    } catch (failure) {
+      this.#result = { text: `Nothing was saved. ${/** @type {Error} */ (failure).message}`, isTrouble: true };
+    }
+    this.#running = null;
+    this.isOpen = true;
+    this.draw();
+  }
+
+  /** @param {{first?: {id: string}, last?: {id: string}}} rows */
+  view(rows) {
+    if (!this.isOpen) {
+      return nothing;
+    }
+    const now = place();
+    const range = rangeOf(now, rows);
+    const running = this.#running;
+    const choose = (/** @type {{target: HTMLInputElement}} */ { target }) => {
+      this.#wholeStream = target.checked;
+      this.draw();
+    };
+    return html`<div class="download" role="group" aria-label="Download">
+      <p>
+        <b>${now.search ? 'The matches' : 'The events'} ${(!this.#wholeStream && range) || 'of the whole stream'}.</b>
+        A file has at most ${events(EVENTS_MAX)} or about ${CHARACTERS_MAX >> 20} MiB.
+      </p>
+      ${range ? html`<label><input type="checkbox" .checked=${this.#wholeStream} @change=${choose}> Whole stream</label>` : nothing}
+      <button value="ndjson" aria-disabled=${running !== null} @click=${() => this.#start('ndjson')}>NDJSON</button>
+      <button value="csv" aria-disabled=${running !== null} @click=${() => this.#start('csv')}>CSV</button>
+      ${running ? html`<button value="stop" @click=${() => running.stop()}>Stop and save</button>` : nothing}
+      <p role="status" class=${!running && this.#result.isTrouble ? 'trouble' : ''}>${running ? progress(running) : this.#result.text}</p>
+    </div>`;
+  }
+}
+
+/**
+ * The range of a place in words; empty for the whole stream.
+ *
+ * @param {import('./pages.js').Range} range
+ * @param {{first?: {id: string}, last?: {id: string}}} rows
+ */
+function rangeOf({ after, before, from, last }, rows) {
+  const when = (/** @type {number | null} */ ms) => (ms ? dateTime(ms) : 'here');
+  if (last) {
+    return `up to now, the last ${count(Number(last))}`;
+  }
+  if (before) {
+    return `up to ${when(timeOf(rows.last?.id))}`;
+  }
+  return from || (after && after !== 'earliest') ? `from ${when(Number(from) || timeOf(rows.first?.id))} on` : '';
+}
+
+/** @param {Export} running */
+function progress({ events: read, pages }) {
+  return `Reading: ${events(read)} so far${pages.filter ? `, of ${count(pages.looked)} that were searched` : ''}.`;
+}
+
+/**
+ * @param {Blob} file
+ * @param {string} name
+ */
+function save(file, name) {
+  const href = URL.createObjectURL(file);
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), KEPT_MS);
+}

@@ -1,0 +1,129 @@
+// Makes a file of the events in a range. The file says what it lacks.
+
+import { Csv } from './csv.js';
+import { count, events, missing } from './format.js';
+import { whole } from './message.js';
+import { pace } from './pace.js';
+
+export const EVENTS_MAX = 100_000;
+/** The page that passes this size is the last one. */
+export const CHARACTERS_MAX = 64 << 20;
+/** Size of the pieces that are handed to the browser. */
+const PIECE_CHARACTERS = 256 << 10;
+
+/** @typedef {import('./pages.js').Item} Item */
+
+export class Export {
+  events = 0;
+  gaps = 0;
+  /** Why the file ends before its range does; empty if it doesn't. */
+  cut = '';
+  #abort = new AbortController();
+
+  /**
+   * @param {import('./pages.js').Pages} pages
+   * @param {'ndjson' | 'csv'} format
+   * @param {() => void} changed called after each page
+   */
+  constructor(pages, format, changed) {
+    this.pages = pages;
+    this.format = format;
+    this.changed = changed;
+  }
+
+  /** Ends the file with the events that have come. */
+  stop() {
+    this.#abort.abort();
+  }
+
+  /** Says what the file lacks; empty if it is whole. */
+  get lack() {
+    const gaps = this.gaps === 0 ? '' : `The range has ${this.gaps === 1 ? 'a gap' : `${count(this.gaps)} gaps`}.`;
+    return [this.cut, gaps, this.pages.complete ? '' : 'A part of the stream couldn’t be read.'].filter(Boolean).join(' ');
+  }
+
+  /** The file, with its oldest event first. Fails only if no page could be read. */
+  async file() {
+    const items = await this.#read();
+    const pieces = [];
+    let piece = '';
+    for await (const line of this.format === 'csv' ? this.#csv(items) : this.#ndjson(items)) {
+      piece += line;
+      if (piece.length > PIECE_CHARACTERS) {
+        pieces.push(new Blob([piece]));
+        piece = '';
+      }
+      await pace();
+    }
+    return new Blob([...pieces, piece], { type: this.format === 'csv' ? 'text/csv' : 'application/x-ndjson' });
+  }
+
+  async #read() {
+    const { pages } = this;
+    const { signal } = this.#abort;
+    const wanted = Number(pages.range.last ?? Infinity);
+    /** @type {Item[][]} */
+    const read = [];
+    let characters = 0;
+    while (!pages.ended && this.events < wanted && !this.cut) {
+      if (this.events >= EVENTS_MAX || characters > CHARACTERS_MAX) {
+        this.#cutShort('The download has reached its limit');
+        break;
+      }
+      try {
+        const items = await pages.read(Math.min(wanted, EVENTS_MAX) - this.events, signal);
+        const texts = items.filter(item => typeof item === 'string');
+        read.push(items);
+        this.events += texts.length;
+        this.gaps += items.length - texts.length;
+        characters += texts.map(text => String(text).length).reduce((sum, length) => sum + length, 0);
+        this.changed();
+      } catch (failure) {
+        if (read.length === 0) {
+          throw signal.aborted ? new Error('The download was stopped.') : failure;
+        }
+        this.#cutShort(signal.aborted ? 'The download was stopped' : `The download failed (${/** @type {Error} */ (failure).message})`);
+      }
+    }
+    return (pages.backwards ? read.reverse() : read).flat();
+  }
+
+  /** @param {string} cause */
+  #cutShort(cause) {
+    this.cut = `${cause} after ${events(this.events)}, so ${this.pages.backwards ? 'older' : 'newer'} ones may be missing.`;
+  }
+
+  /**
+   * Lines as the server writes them. JSON has line breaks only between its tokens.
+   *
+   * @param {Item[]} items
+   */
+  *#ndjson(items) {
+    for (const item of items) {
+      yield `${typeof item === 'string' ? item.replace(/[\r\n]/g, ' ') : JSON.stringify(item)}\n`;
+    }
+    yield `${JSON.stringify({ type: 'end', complete: !this.lack, ...(this.lack && { detail: this.lack }) })}\n`;
+  }
+
+  /** @param {Item[]} items */
+  async *#csv(items) {
+    const csv = new Csv();
+    const rows = [];
+    for (const item of items) {
+      if (typeof item === 'string') {
+        const event = whole(item);
+        rows.push(csv.event(event, event.payload, event.isJson));
+      } else {
+        rows.push(csv.note(missing(item)));
+      }
+      await pace();
+    }
+    if (this.lack) {
+      rows.push(csv.note(this.lack));
+    }
+    yield csv.head;
+    for (const row of rows) {
+      yield csv.line(row);
+    }
+  }
+}
