@@ -13,8 +13,11 @@ final class FilterOption {
     @Option(
             names = "--filter",
             paramLabel = "FILTER",
-            description = "Only events whose payload matches, such as '@.level == \"error\" && @.ms > 500' or"
-                    + " 'contains(text(@), \"timeout\")'. In a shell, put it in single quotes.")
+            description = {
+                "Only events whose payload matches. In a shell, use single quotes, as in:",
+                "'@.level == \"error\" && @.ms > 500'",
+                "'contains(text(@), \"timeout\")'"
+            })
     private @Nullable String text;
 
     /** The filter; null without one. */
