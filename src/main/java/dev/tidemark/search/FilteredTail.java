@@ -37,7 +37,7 @@ final class FilteredTail {
 
     private final List<Gap> gaps = new ArrayList<>();
     private long foundBytes;
-    /** True if a match was dropped because the answer would be too large. */
+    /** True if fewer than {@code n} matches are kept, because the answer would be too large. */
     private boolean full;
 
     private long searchedEvents;
@@ -136,9 +136,10 @@ final class FilteredTail {
         found.put(event.first(), event);
         foundBytes += event.jsonBytes();
         while (found.size() > n || (foundBytes > bytesMax && found.size() > 1)) {
-            full = found.size() <= n;
+            full = true;
             foundBytes -= found.pollFirstEntry().getValue().jsonBytes();
         }
+        full &= found.size() < n;
     }
 
     private FoundTail answer(TailAnswer end, Cursor cursor, @Nullable Cursor next) {

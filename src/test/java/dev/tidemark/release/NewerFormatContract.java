@@ -194,6 +194,10 @@ abstract class NewerFormatContract {
                 assertEquals(409, refused.status());
                 assertTrue(refused.text().contains("reads only format " + format()), refused::text);
                 assertEquals("rescue", late(next, ofNext));
+                // An upload that the pause interrupts would end later, and look like a write of the node that was shut
+                // out.
+                STREAMS.forEach(
+                        stream -> assertEquals(200, old.api().fold(stream).status()));
                 assertFalse(isMarked(tier) || isMarked(tier.resolve("shard-0")));
 
                 Signals.send("STOP", old.pid());
