@@ -27,6 +27,7 @@ const BARS_MAX = 90;
 const PAUSE_MS = 5 * SECOND;
 const LONG_PAUSE_MS = MINUTE;
 const FEW_EVENTS = 20_000;
+const NOT_FOUND = 404;
 
 /**
  * The query for bars that begin at round local times and cover two times.
@@ -43,6 +44,21 @@ function range(first, last) {
 }
 
 /**
+ * Leaves out the bars before the first event.
+ *
+ * @param {Counts} counts
+ */
+function fromFirstEvent(counts) {
+  const first = counts.buckets.findIndex(bucket => bucket.events > 0 || !bucket.exact);
+  const buckets = counts.buckets.slice(Math.max(0, first));
+  // Nothing lies behind the newest event, and empty bars keep the others narrow.
+  for (let from = counts.to; buckets.length < BARS_MIN; from += counts.step_ms) {
+    buckets.push({ from, events: 0, exact: true, complete: true });
+  }
+  return { ...counts, from: buckets[0].from, to: buckets[0].from + buckets.length * counts.step_ms, buckets };
+}
+
+/**
  * A local time, as finely as bars of that length need it.
  *
  * @param {number} ms
@@ -56,14 +72,15 @@ function moment(ms, step) {
 /** @param {number} step */
 const length = step => (step < SECOND ? `${step} ms` : duration(step));
 
+/**
+ * An estimate has three digits.
+ *
+ * @param {Bucket} bucket
+ */
+const rounded = bucket => (bucket.exact ? bucket.events : Number(bucket.events.toPrecision(3)));
+
 /** @param {Bucket} bucket */
-function amount({ events: number, exact, complete }) {
-  if (exact) {
-    return events(number);
-  }
-  const about = `about ${events(Number(number.toPrecision(3)))}`;
-  return complete ? about : `${about}, and others may be missing`;
-}
+const amount = bucket => `${bucket.exact ? '' : 'about '}${events(rounded(bucket))}${bucket.complete ? '' : ', and others may be missing'}`;
 
 export class Chart {
   /** @type {Counts | null} */
@@ -117,12 +134,14 @@ export class Chart {
     try {
       /** @type {Counts} */
       const counts = await json(`${this.path}?${range(Math.min(first, last), last)}`, { signal: this.#left.signal });
-      this.#counts = counts;
+      this.#counts = seam.earliest ? counts : fromFirstEvent(counts);
       this.#counted = counts.complete ? state : '';
       this.#said = '';
       pause = counts.exact && seam.appended <= FEW_EVENTS ? PAUSE_MS : LONG_PAUSE_MS;
     } catch (failure) {
-      this.#said = `The events couldn’t be counted: ${/** @type {Error} */ (failure).message}`;
+      const { status, message } = /** @type {Error & {status?: number}} */ (failure);
+      // In a cluster, the stream may belong to an older node, which has no counts.
+      this.#said = status === NOT_FOUND ? '' : `The events couldn’t be counted: ${message}`;
       pause = 3 * PAUSE_MS;
     }
     const now = performance.now();
@@ -148,15 +167,16 @@ export class Chart {
     const notes = [
       searching && 'not only the matches',
       buckets.some(bucket => bucket.complete && !bucket.exact) && 'estimated',
-      !counts.complete && 'red parts lack events',
+      !counts.complete && 'red parts may lack events',
     ];
     const title = [`${searching ? 'All events' : 'Events'} per ${length(step)}`, ...notes].filter(Boolean).join(', ');
     const mark = here === null ? -1 : (here - counts.from) / step;
     const top = buckets.find(bucket => bucket.events === most);
+    const peak = top ? `peak ${top.exact ? '' : 'about '}${count(rounded(top))}` : '';
     return html`<div class="chart">
       <p class="caption">
         <span>${title}</span>
-        <span class="readout">${shown >= 0 ? told(shown) : top ? `peak ${top.exact ? count(most) : `about ${count(Number(most.toPrecision(3)))}`}` : ''}</span>
+        <span class="readout">${shown >= 0 ? told(shown) : peak}</span>
       </p>
       <div
         class="bars" tabindex="0" role="slider" aria-label="Events over time. Enter goes to the chosen time"

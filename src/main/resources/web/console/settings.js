@@ -61,7 +61,7 @@ export class SettingsForm {
     if (!shown) {
       return nothing;
     }
-    const adoption = Object.fromEntries(OF_ADOPTION.filter(name => shown.adopted).map(name => [name, String(shown.adopted[name])]));
+    const adoption = Object.fromEntries((shown.adopted ? OF_ADOPTION : []).map(name => [name, String(shown.adopted[name])]));
     const settings = { ...shown.settings, ...adoption };
     const isFixed = name => FIXED.includes(name) || (name === 'acceptance_window' && 'spread' in settings);
     return html`<form class="card settings" aria-label="Settings" @submit=${event => this.#save(event, settings)}>

@@ -34,7 +34,7 @@ const LEAST = 0.35;
 /** The shortest axis. */
 const AGE_MIN = 10 * SECOND;
 /** Room for the name of the axis's beginning, in percent. */
-const FIRST_NAME = 18;
+const FIRST_NAME = 25;
 
 /**
  * The axis for some streams. It begins with their oldest event or loss.
@@ -73,7 +73,7 @@ function parts(seam, flow) {
     return [];
   }
   if (!earliest) {
-    return [['open', tail, tail]];
+    return [['open', Math.min(frontier ?? tail, tail), tail]];
   }
   const final = Math.min(frontier ?? tail, tail);
   const found = [];

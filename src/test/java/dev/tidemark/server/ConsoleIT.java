@@ -350,6 +350,17 @@ class ConsoleIT {
     }
 
     @Test
+    void theChartOfProvisionalEventsBeginsWithTheFirstOne() throws Exception {
+        assertEquals(
+                201,
+                SERVER.api().put("waiting", "{\"acceptance_window\":\"30m\"}").status());
+        append("waiting", 0, 7);
+        open("#stream=waiting");
+        page.awaitText("peak 7");
+        assertEquals("100", page.value("document.querySelector('.bar').getAttribute('height')"));
+    }
+
+    @Test
     void nothingIsWiderThanAPhone() throws Exception {
         append("narrow", 0, 2);
         page.resize(390, 800);
