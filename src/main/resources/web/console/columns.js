@@ -29,7 +29,7 @@ export class Columns {
 
   constructor() {
     this.head.setAttribute('role', 'presentation');
-    this.head.append(cell('time'));
+    this.head.append(cell('Time'));
   }
 
   /** The value for CSS's `grid-template-columns`. */

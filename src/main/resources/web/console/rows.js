@@ -3,6 +3,7 @@
 
 import { Columns, suitColumns } from './columns.js';
 import { clock, dateTime, missing } from './format.js';
+import { pace } from './pace.js';
 import { ROWS } from './pages.js';
 import { painted } from './painted.js';
 import { narrow } from './searchbox.js';
@@ -12,6 +13,8 @@ const KEPT = 300;
 const DAY_MS = 86400e3;
 /** Characters of a payload in a row of text. */
 const SHOWN = 240;
+/** Rows that get their cells in one step: about those that are in sight. */
+const STEP = 30;
 
 export class Rows {
   element = document.createElement('div');
@@ -24,6 +27,7 @@ export class Rows {
   #wish;
   /** Null for rows of text; undefined until the first event has come. */
   #columns;
+  #filling = false;
 
   /**
    * @param left called when somebody scrolls up, away from the newest events, or begins to select text or an event
@@ -64,6 +68,7 @@ export class Rows {
       }
     });
     this.element.addEventListener('keydown', event => this.#key(event));
+    new ResizeObserver(() => this.follow(this.#following)).observe(this.element);
   }
 
   #distance() {
@@ -121,6 +126,7 @@ export class Rows {
     if (atTop) {
       this.#rows.splice(ROWS).forEach(({ node }) => node.remove());
     }
+    this.#fill();
     this.#point();
     this.element.scrollTop = atTop ? 0 : this.element.scrollHeight - this.element.clientHeight - distance;
   }
@@ -158,6 +164,7 @@ export class Rows {
     const rows = this.#made(messages);
     this.#rows.push(...rows);
     this.element.append(...rows.map(({ node }) => node));
+    this.#fill();
   }
 
   #made(messages) {
@@ -169,12 +176,39 @@ export class Rows {
         this.element.prepend(this.#columns.head);
       }
     }
-    const rows = messages.map(message => newRow(message, this.#columns));
+    const rows = messages.map(newRow);
     rows.forEach(row => this.#mark(row));
-    if (this.#columns) {
-      this.element.style.setProperty('--columns', this.#columns.template);
-    }
     return rows;
+  }
+
+  /** Gives the rows their cells, a few at a time: all at once would freeze the page. */
+  async #fill() {
+    if (this.#fillSome() && !this.#filling) {
+      this.#filling = true;
+      do {
+        await pace();
+      } while (this.#fillSome());
+      this.#filling = false;
+    }
+  }
+
+  /** True if further rows wait. */
+  #fillSome() {
+    if (!this.#columns) {
+      return false;
+    }
+    const waiting = this.#rows.filter(row => row.id && !row.isFilled);
+    for (const row of this.#following ? waiting.slice(-STEP) : waiting.slice(0, STEP)) {
+      const { payload, isJson } = row.message;
+      const cells = this.#columns.cells(row.node.firstChild.textContent, isJson ? payload : '');
+      row.isFilled = true;
+      if (cells) {
+        row.node.lastChild.replaceWith(...cells);
+        row.unpainted = null;
+      }
+    }
+    this.element.style.setProperty('--columns', this.#columns.template);
+    return waiting.length > STEP;
   }
 
   /** Marks the event that is open. */
@@ -233,7 +267,7 @@ export class Rows {
   }
 }
 
-function newRow(message, columns) {
+function newRow(message) {
   const { id, cursor, at, payload, isJson, provisional, late } = message;
   const node = document.createElement('div');
   node.setAttribute('role', 'option');
@@ -241,13 +275,10 @@ function newRow(message, columns) {
   node.className = id ? (provisional ? 'provisional' : late ? 'late' : '') : 'gap';
   const time = document.createElement('time');
   time.textContent = at === undefined ? (id ?? '') : Date.now() - at < DAY_MS ? clock(at) : dateTime(at);
-  const cells = id && columns?.cells(time.textContent, isJson ? payload : '');
-  const text = cells ? null : document.createElement('span');
-  if (text) {
-    text.className = 'across';
-    text.textContent = id ? payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ') : missing(message);
-  }
-  node.append(time, ...(cells || [text]));
+  const text = document.createElement('span');
+  text.className = 'across';
+  text.textContent = id ? payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ') : missing(message);
+  node.append(time, text);
   return { node, id, cursor, provisional, message, unpainted: isJson ? text : null };
 }
 

@@ -153,7 +153,7 @@ class ConsoleSearchIT {
         search("disk \"is <b>\"");
         page.awaitText("Looked at %,d events, back to the stream’s beginning: 1 match.".formatted(EVENTS));
         awaitNumbers("77");
-        assertEquals("time,n,level,message,user's id,by", page.value("""
+        assertEquals("Time,n,level,message,user's id,by", page.value("""
                 [...document.querySelector('.names').children].map(name => name.textContent).join()"""));
         page.click(ROW + " time");
         page.awaitText("Copy as curl");
