@@ -61,7 +61,7 @@ export class Export {
   async #read() {
     const { pages } = this;
     const { signal } = this.#abort;
-    const wanted = Number(pages.range.last ?? Infinity);
+    const wanted = Number(pages.range.last) || Infinity;
     /** @type {Item[][]} */
     const read = [];
     let characters = 0;

@@ -177,6 +177,7 @@ final class BrowserPage implements AutoCloseable {
 
     /** Presses Tab until an element has the focus. */
     void tabTo(String selector) {
+        awaits("document.querySelector(`" + selector + "`)");
         for (int i = 0; i < 60; i++) {
             press("Tab");
             if (Boolean.TRUE.equals(value("document.activeElement?.matches(`" + selector + "`)"))) {
