@@ -1105,6 +1105,9 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Event'}
         searched: {$ref: '#/components/schemas/Searched'}
+        lacks_newest:
+          description: Only in the first page of a descending read, if the newest events of the range can't be read now. Later pages don't repeat this.
+          const: true
         next:
           description: The cursor to go on from; null only if the end of the range was reached. With a filter, a page may be empty and still have one.
           type: [string, 'null']

@@ -5,13 +5,15 @@ import { fieldsOf, stringOf } from './json.js';
 /** An event with fields beyond these columns also has its whole payload in the column `event_payload`. */
 export const FIELD_COLUMNS_MAX = 200;
 
+const FORMULA_STARTS = /^(?=\s*[=+\-@]|[\t\r])|(?<=[;\t\r\n])(?=[ "]*[=+\-@])/g;
+
 /**
- * A cell that a spreadsheet takes for text. An apostrophe goes before anything that could begin a formula. There are always quotes,
- * because some spreadsheets also split at semicolons.
+ * A cell that a spreadsheet takes for text. An apostrophe goes before anything that could begin a formula. Spreadsheets that split at semicolons or
+ * tabs ignore quotes in the middle of a line, so a formula could also begin behind these signs, or behind a line break.
  *
  * @param {string} text
  */
-export const textCell = text => `"${/^(\s*[=+\-@]|[\t\r])/.test(text) ? "'" : ''}${text.replaceAll('"', '""')}"`;
+export const textCell = text => `"${text.replace(FORMULA_STARTS, "'").replaceAll('"', '""')}"`;
 
 /** @param {{kind: string, text: string}} value */
 const valueCell = ({ kind, text }) => (kind === 'number' || kind === 'word' ? text : textCell(kind === 'string' ? stringOf(text) : text));

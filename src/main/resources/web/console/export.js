@@ -121,7 +121,8 @@ export class Export {
     if (this.lack) {
       rows.push(csv.note(this.lack));
     }
-    yield csv.head;
+    // Without a byte order mark, Excel takes UTF-8 for a local code page.
+    yield `\uFEFF${csv.head}`;
     for (const row of rows) {
       yield csv.line(row);
     }

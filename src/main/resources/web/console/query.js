@@ -21,8 +21,20 @@ export function filterOf(search) {
     return search;
   }
   return [...search.matchAll(/"([^"]+)"(?=\s|$)|\S+/g)]
-    .map(([word, phrase]) => `contains(text(@), ${JSON.stringify(phrase ?? word)})`)
+    .map(([word, phrase]) => anySpelling(phrase ?? word))
     .join(' && ');
+}
+
+/**
+ * The condition that a payload has a text. JSON escapes backslashes, and many writers also escape all that isn't ASCII.
+ *
+ * @param {string} text
+ */
+function anySpelling(text) {
+  const escaped = text.replaceAll('\\', '\\\\');
+  const ascii = escaped.replace(/[\u0080-\uffff]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const conditions = [...new Set([text, escaped, ascii])].map(spelling => `contains(text(@), ${JSON.stringify(spelling)})`);
+  return conditions.length === 1 ? conditions.join('') : `(${conditions.join(' || ')})`;
 }
 
 /**

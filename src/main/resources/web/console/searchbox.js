@@ -81,7 +81,9 @@ export class SearchBox {
   #progress(search) {
     const runs = search.state === 'running';
     const isFruitless = search.found === 0 && search.pages.looked > 0 && !runs;
-    const hint = isFilter(this.#shown) ? ' Upper and lower case differ, and so do 5 and "5".' : ' Upper and lower case differ.';
+    const hint = isFilter(this.#shown)
+      ? ' Upper and lower case differ, and so do 5 and "5".'
+      : ' Upper and lower case differ. Each word was searched as text; a filter begins with @, as in @.level == "error".';
     // The button stays when the search is over, so that it keeps the keyboard's focus.
     const [name, act] = runs ? ['Stop', () => search.stop()] : search.isOpen ? ['Continue', () => search.run()] : ['Again', this.again];
     return html`<div class="progress ${search.state}">
@@ -106,5 +108,6 @@ function mistake({ failure, pages }) {
   return html`<div class="mistake" role="alert">
     <code>${before}<mark>${characters[at] ?? ' '}</mark>${behind}</code>
     <p class="trouble">${failure?.message}</p>
+    <p>To search for a text that begins like a filter, put it in quotes.</p>
   </div>`;
 }

@@ -86,7 +86,7 @@ public interface ArchiveReader {
 
     /**
      * Like {@link #read(Position, Position, int, int)}, but may leave out events that don't pass the sieve, and counts them there. They also
-     * count for {@code bytesMax}. The oldest and the newest event of the page's range stay.
+     * count for {@code bytesMax}, at a discount. The oldest and the newest event of the page's range stay.
      */
     default ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return read(after, through, eventsMax, bytesMax);

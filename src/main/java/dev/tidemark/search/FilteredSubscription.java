@@ -2,7 +2,6 @@ package dev.tidemark.search;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
-import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -32,11 +31,8 @@ final class FilteredSubscription implements Subscription, Subscriber {
 
     /** Null while the start is searched. */
     private @Nullable Subscription all;
-    /**
-     * Matches below this position aren't among the newest N. A subscription can't begin above the frontier, so it may get them while it
-     * catches up.
-     */
-    private Position oldest = Position.ZERO;
+    /** Matches that may come while the subscription catches up, and aren't among the newest N; null if there are none. */
+    private @Nullable OlderMatches older;
 
     private boolean paused;
     private boolean closed;
@@ -74,8 +70,8 @@ final class FilteredSubscription implements Subscription, Subscriber {
         Position start = tail.cursor().position();
         if (!tail.events().isEmpty()) {
             Position first = tail.events().get(0).first();
-            start = Position.min(start, EventId.lastBelow(first));
-            oldest = Slice.count(tail.events()) == request.tail() ? first : Position.ZERO;
+            older = first.isAfter(start) ? found.result().older() : null;
+            start = Position.min(start, tail.cursor().generation().lastBelow(first));
         }
         for (Gap gap : found.result().gaps()) {
             start = Position.min(start, gap.from());
@@ -103,18 +99,18 @@ final class FilteredSubscription implements Subscription, Subscriber {
     @Override
     public void events(List<Slice> events) {
         List<Slice> kept = sieve.keep(events, search.figures());
-        List<Slice> given = oldest.equals(Position.ZERO) ? kept : amongNewest(kept);
+        List<Slice> given = older == null ? kept : without(older, kept);
         if (!given.isEmpty()) {
             subscriber.events(given);
         }
     }
 
     /** Provisional events come in any order, so each is looked at. */
-    private List<Slice> amongNewest(List<Slice> events) {
+    private static List<Slice> without(OlderMatches older, List<Slice> events) {
         List<Slice> newest = new ArrayList<>();
         for (Slice slice : events) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                if (!slice.chunk().position(i).isBefore(oldest)) {
+                if (!older.has(slice.chunk(), i)) {
                     newest.add(new Slice(slice.chunk(), i, i + 1));
                 }
             }
@@ -124,7 +120,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
 
     @Override
     public void caughtUp(Cursor cursor) {
-        oldest = Position.ZERO;
+        older = null;
         subscriber.caughtUp(cursor);
     }
 
@@ -141,7 +137,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
     @Override
     public void gap(Gap gap, Position earliest) {
         // The ids of a stream that was made anew have nothing to do with those that were searched.
-        oldest = gap.reason() == Gap.Reason.RESET ? Position.ZERO : oldest;
+        older = gap.reason() == Gap.Reason.RESET ? null : older;
         subscriber.gap(gap, earliest);
     }
 

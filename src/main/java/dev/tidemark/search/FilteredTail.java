@@ -36,6 +36,7 @@ final class FilteredTail {
     private final NavigableMap<Position, Slice> found = new TreeMap<>();
 
     private final List<Gap> gaps = new ArrayList<>();
+    private final OlderMatches older = new OlderMatches();
     private long foundBytes;
     /** True if fewer than {@code n} matches are kept, because the answer would be too large. */
     private boolean full;
@@ -54,7 +55,7 @@ final class FilteredTail {
     Future<FoundTail> read() {
         return search.reads().tail(search.name(), 0, view, bytesMax).compose(end -> {
             if (n == 0) {
-                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0));
+                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0, older));
             }
             complete = end.complete();
             Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
@@ -131,13 +132,16 @@ final class FilteredTail {
 
     private void add(Slice event) {
         if (full && event.first().isBefore(found.firstKey())) {
+            older.add(event.chunk(), event.from());
             return;
         }
         found.put(event.first(), event);
         foundBytes += event.jsonBytes();
         while (found.size() > n || (foundBytes > bytesMax && found.size() > 1)) {
             full = true;
-            foundBytes -= found.pollFirstEntry().getValue().jsonBytes();
+            Slice dropped = found.pollFirstEntry().getValue();
+            foundBytes -= dropped.jsonBytes();
+            older.add(dropped.chunk(), dropped.from());
         }
         full &= found.size() < n;
     }
@@ -156,7 +160,8 @@ final class FilteredTail {
                 met,
                 // A client that went on would take the result for whole.
                 complete ? next : null,
-                searchedEvents);
+                searchedEvents,
+                older);
     }
 
     /**

@@ -15,4 +15,4 @@ import org.jspecify.annotations.Nullable;
  * @param searchedEvents number of events that were looked at
  */
 public record FoundTail(
-        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents) {}
+        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents, OlderMatches older) {}

@@ -1,6 +1,7 @@
 package dev.tidemark.search;
 
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -32,8 +33,8 @@ public record Search(Reads reads, StreamName name, Filter filter, Client client,
     }
 
     /**
-     * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count all that is looked at, so a page may be
-     * empty.
+     * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count events that don't match too, so a page may
+     * be empty. A rising read of the archive looks at up to {@link Skipped#DISCOUNT} times as many bytes.
      */
     public Future<Reads.Scan> scan(ReadRequest request) {
         return reads.scan(name, request.thinnedBy(filter)).map(thinned -> new FilteredScan(this, thinned, request));

@@ -63,9 +63,11 @@ public final class TimeCount {
             Reads reads, StreamName name, Search.Client client, @Nullable Long fromMs, @Nullable Long toMs, int most) {
         return reads.seam(name).compose(seam -> {
             Buckets buckets = bucketsFor(name, seam, fromMs, toMs, most);
-            return buckets.fromMs() == buckets.toMs()
-                    ? Future.succeededFuture(buckets)
-                    : new TimeCount(reads, name, client, seam.generation(), buckets).count();
+            if (buckets.fromMs() == buckets.toMs()) {
+                return Future.succeededFuture(buckets);
+            }
+            TimeCount count = new TimeCount(reads, name, client, seam.generation(), buckets);
+            return fromMs == null ? count.lookBefore().compose(v -> count.count()) : count.count();
         });
     }
 
@@ -90,6 +92,21 @@ public final class TimeCount {
                 seam.earliest().equals(Position.ZERO) ? Position.min(seam.frontier(), seam.tail()) : seam.earliest();
         long to = toMs != null ? toMs : Math.max(empty ? 0 : seam.tail().ms() + 1, fromMs == null ? 0 : fromMs);
         return new Buckets(fromMs != null ? fromMs : empty ? to : Math.min(first.ms(), to), to, most);
+    }
+
+    /** Events that were lost before the earliest one belong to the whole stream too. The first bucket lacks them. */
+    private Future<Void> lookBefore() {
+        Position start = Position.before(buckets.fromMs());
+        return reads.scan(name, new PositionRange(Position.ZERO, start, Long.MAX_VALUE, false))
+                .compose(scan -> new Reading(scan, 1, 1).read())
+                .map(before -> {
+                    if (!before.events.isEmpty()
+                            || before.gaps.stream().anyMatch(gap -> gap.reason() != Gap.Reason.EXPIRED)) {
+                        buckets.lack(start, start.next());
+                    }
+                    return before;
+                })
+                .mapEmpty();
     }
 
     private Future<Buckets> count() {

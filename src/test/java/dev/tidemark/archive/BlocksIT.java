@@ -174,13 +174,27 @@ class BlocksIT {
             assertPage(reverse, actual.readReverse(high, low, count, bytes), where);
             Filter filter = Filter.parse("contains(text(@), '" + random.nextInt(30) + "')");
             StreamArchive blocks = actual;
-            ArchivePage unlimited = expected.read(low, high, Integer.MAX_VALUE, bytes);
-            assertThinned(unlimited, filter, sieve -> blocks.read(low, high, Integer.MAX_VALUE, bytes, sieve), where);
+            ArchivePage unlimited = expected.read(low, high, Integer.MAX_VALUE, Integer.MAX_VALUE);
+            assertThinned(
+                    unlimited,
+                    filter,
+                    sieve -> blocks.read(low, high, Integer.MAX_VALUE, Integer.MAX_VALUE, sieve),
+                    where);
+            ArchivePage part = blocks.read(low, high, count, bytes, new Sieve(filter));
+            Position reached = part.more() ? part.events().last() : high;
+            assertEquals(
+                    matchesAndEnds(expected.read(low, reached, Integer.MAX_VALUE, Integer.MAX_VALUE), filter),
+                    matchesAndEnds(part, filter),
+                    where);
             assertThinned(reverse, filter, sieve -> blocks.readReverse(high, low, count, bytes, sieve), where);
             if (high.isAfter(low) && actual.watermark().isAfter(low)) {
                 assertPage(page, copy.read(low, high, count, bytes, null), where);
                 assertPage(reverse, copy.readReverse(high, low, count, bytes, null), where);
-                assertThinned(unlimited, filter, sieve -> copy.read(low, high, Integer.MAX_VALUE, bytes, sieve), where);
+                assertThinned(
+                        unlimited,
+                        filter,
+                        sieve -> copy.read(low, high, Integer.MAX_VALUE, Integer.MAX_VALUE, sieve),
+                        where);
                 assertThinned(reverse, filter, sieve -> copy.readReverse(high, low, count, bytes, sieve), where);
             }
             assertEquals(expected.ordinalsAbove(low), actual.ordinalsAbove(low), where);

@@ -262,6 +262,7 @@ final class SimulatedReaders {
         if (stream.snapshot().isOpen()) {
             boolean unused = searcher.poll(stream, reads);
             searcher.tail(stream, reads);
+            searcher.follow(stream, reads);
         }
     }
 

@@ -3,16 +3,24 @@ package dev.tidemark.fold;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.Search;
+import dev.tidemark.search.SearchSubscriber;
 import dev.tidemark.search.Searches;
+import dev.tidemark.search.SharedSieves;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -39,6 +47,7 @@ final class SimulatedSearcher {
     private final Set<String> given = new HashSet<>();
     private final List<Gap> gaps = new ArrayList<>();
     private String cursor;
+    private Following following;
 
     /** @param attempt gives the result of a future; null if there is none now */
     SimulatedSearcher(Ledger ledger, SimulatedLoop loop, Function<Future<?>, Object> attempt) {
@@ -117,6 +126,103 @@ final class SimulatedSearcher {
                                 found.tail().cursor().toString(), null, null, null, Long.MAX_VALUE, false, view, true))
                 : null;
         assertEquals(List.of(), behind == null ? List.of() : ledger.certain(behind), "after the matches " + names);
+    }
+
+    /**
+     * Subscribes to the newest matches, and takes nothing until the next call. It must then get exactly those, and all that came meanwhile,
+     * whatever their ids.
+     */
+    void follow(LiveStream stream, Reads reads) {
+        Following earlier = following;
+        following = null;
+        if (earlier != null) {
+            earlier.end(reads);
+        } else if (random.nextInt(3) == 0) {
+            following = new Following(reads);
+            SubscribeRequest request =
+                    new SubscribeRequest(null, 1 + random.nextInt(3), View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
+            following.subscription = search(stream, reads).subscribe(request, 1 << 20, new SharedSieves(), following);
+            loop.drain();
+            following.greetedAtOnce = following.found != null;
+        }
+    }
+
+    private final class Following implements SearchSubscriber {
+        private final Reads reads;
+        private final Set<String> ackedBefore = Set.copyOf(ledger.acked());
+        private final List<String> got = new ArrayList<>();
+
+        private Subscription subscription;
+        private FoundTail found;
+        private boolean greetedAtOnce;
+        private boolean writable;
+        private boolean caughtUp;
+        private boolean troubled;
+
+        Following(Reads reads) {
+            this.reads = reads;
+        }
+
+        void end(Reads now) {
+            writable = now.equals(reads);
+            subscription.drained();
+            loop.drain();
+            subscription.close();
+            if (greetedAtOnce
+                    && caughtUp
+                    && !troubled
+                    && found.tail().complete()
+                    && ledger.lost().isEmpty()) {
+                Set<String> expected = new HashSet<>(
+                        ledger.certain(SimulatedReaders.names(found.tail().events())));
+                ledger.inIdOrder(Position.MAX).stream()
+                        .filter(name -> matches(name) && !ackedBefore.contains(name))
+                        .forEach(expected::add);
+                assertEquals(
+                        expected.stream().sorted().toList(),
+                        ledger.certain(got).stream().sorted().toList(),
+                        "the last matches, then live");
+            }
+        }
+
+        @Override
+        public void searched(FoundTail tail) {
+            found = tail;
+        }
+
+        @Override
+        public void hello(StreamId stream, Cursor at, Seam seam) {}
+
+        @Override
+        public void events(List<Slice> events) {
+            got.addAll(SimulatedReaders.names(events));
+        }
+
+        @Override
+        public void caughtUp(Cursor at) {
+            caughtUp = true;
+        }
+
+        @Override
+        public void sealed(Position through) {}
+
+        @Override
+        public void fellBehind(Cursor at) {}
+
+        @Override
+        public void gap(Gap gap, Position earliest) {
+            troubled = true;
+        }
+
+        @Override
+        public void closed(Problem problem, Cursor at) {
+            troubled = true;
+        }
+
+        @Override
+        public boolean writable() {
+            return writable;
+        }
     }
 
     /** The events of a request, rising; null if they can't all be read now. */

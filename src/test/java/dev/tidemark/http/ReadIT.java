@@ -255,6 +255,10 @@ class ReadIT {
         var refused = edge.get("/v1/streams/s/events?order=desc&limit=2&before=" + stream.end());
         assertEquals(503, refused.status());
         assertTrue(EdgeFixture.json(refused).getBoolean("retryable"));
+        String first = "/v1/streams/s/events?order=desc&limit=2";
+        assertEquals(true, EdgeFixture.json(edge.get(first)).getBoolean("lacks_newest"));
+        edge.reads.liveAway = false;
+        assertNull(EdgeFixture.json(edge.get(first)).getBoolean("lacks_newest"));
     }
 
     @Test

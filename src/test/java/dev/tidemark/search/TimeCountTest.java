@@ -43,6 +43,7 @@ class TimeCountTest implements Search.Client {
     private Position frontier = Position.MAX;
     private Position awayAfter = Position.MAX;
     private boolean there = true;
+    private boolean fromEarliest;
     private int eventsRead;
 
     @Override
@@ -123,7 +124,8 @@ class TimeCountTest implements Search.Client {
                 Reads.class.getClassLoader(),
                 new Class<?>[] {Reads.class},
                 (proxy, method, arguments) -> answer(arguments));
-        return TimeCount.of(reads, new StreamName("counted"), this, START + fromMs, START + toMs, most);
+        return TimeCount.of(
+                reads, new StreamName("counted"), this, fromEarliest ? null : START + fromMs, START + toMs, most);
     }
 
     private void runTurns() {
@@ -214,6 +216,16 @@ class TimeCountTest implements Search.Client {
         assertEquals("0 3 3? 3 3 3", shown(60, 6));
         awayAfter = new Position(START + 47, 0);
         assertEquals("0 3 3? 3 3? 0?", shown(60, 6));
+    }
+
+    @Test
+    void aLossBeforeTheEarliestEventIsToldForTheWholeStream() {
+        append(20, 0, 3);
+        append(35, 0, 3);
+        fromEarliest = true;
+        assertEquals("3 3", shown(40, 2));
+        gaps.add(new Gap(Position.ZERO, new Position(START + 9, 0), Gap.Reason.LOST));
+        assertEquals("3? 3", shown(40, 2));
     }
 
     @Test

@@ -129,9 +129,10 @@ class ConsoleSearchIT {
         Path file = downloads.resolve(name);
         page.awaitText(name + " has");
         await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(file) && Files.size(file) > 0);
-        List<String> lines = Files.readAllLines(file);
+        String text = Files.readString(file);
         Files.delete(file);
-        return lines;
+        assertEquals(name.endsWith(".csv"), text.startsWith("\uFEFF"), "only CSV has a byte order mark");
+        return text.replaceFirst("^\uFEFF", "").lines().toList();
     }
 
     private void assertUsableByAll() throws IOException {

@@ -105,6 +105,23 @@ class ConsoleTextsIT {
     }
 
     @Test
+    void aWordIsAlsoFoundBehindTheEscapesOfJson() throws Exception {
+        String filter = map(List.of("C:\\café"), "filterOf").getString(0);
+        for (String payload : List.of("C:\\café", "\"C:\\\\café\"", "\"C:\\\\caf\\u00e9\"")) {
+            assertTrue(matches(filter, payload), payload);
+        }
+        assertFalse(matches(filter, "C:\\cafe"));
+    }
+
+    @Test
+    void noFormulaBeginsWhereASpreadsheetSplitsAtSemicolons() throws Exception {
+        String file = csv(List.of(
+                        List.of(JsonObject.of("m", "a;=1+1;\"@b\n-2\t+3").encode())))
+                .getString(0);
+        assertTrue(file.contains("a;'=1+1;'\"\"@b\n'-2\t'+3"), file);
+    }
+
+    @Test
     void theFirstSignsTellAFilterFromWords() throws Exception {
         List<String> filters = List.of("@.a", " !@.a", "(@.a)", "number(@.a) > 1", "starts_with(@, 'a')", "");
         assertEquals(filters, map(filters, "filterOf").getList());
@@ -244,7 +261,7 @@ class ConsoleTextsIT {
         boolean risky = Stream.of("=", "+", "-", "@").anyMatch(text.stripLeading()::startsWith)
                 || text.startsWith("\t")
                 || text.startsWith("\r");
-        return "text " + (risky ? "'" : "") + text;
+        return "text " + (risky ? "'" : "") + text.replaceAll("([;\t\r\n])(?=[ \"]*[-=+@])", "$1'");
     }
 
     /** Reads RFC 4180 strictly. A cell in quotes is marked as text. */

@@ -75,7 +75,6 @@ class FiltersIT {
     @CsvSource({"asc, after, 1", "asc, after, 1000", "desc, before, 1", "desc, before, 1000"})
     void pagesCountMatchesAndMayBeEmpty(String order, String bound, int limit) {
         List<Integer> found = new ArrayList<>();
-        int empty = 0;
         long searched = 0;
         for (String next = ""; next != null; ) {
             JsonObject page = api().get("/v1/streams/long/events?" + filter(RARE) + "&limit=" + limit + "&order="
@@ -85,14 +84,17 @@ class FiltersIT {
             assertTrue(numbers.size() <= limit);
             numbers.forEach(n -> found.add(order.equals("asc") ? found.size() : 0, n));
             next = page.getString("next");
-            empty += numbers.isEmpty() && next != null ? 1 : 0;
             searched += page.getJsonObject("searched").getLong("events");
             assertEquals(next == null, page.getBoolean("complete"));
         }
         assertEquals(MATCHES, found);
-        assertTrue(
-                limit == 1 ? empty > 0 && searched >= EVENTS : searched == EVENTS,
-                empty + " empty pages, " + searched + " events");
+        assertTrue(limit == 1 ? searched >= EVENTS : searched == EVENTS, searched + " events");
+
+        JsonObject empty = api().get("/v1/streams/long/events?order=" + order + "&" + filter("@.other"))
+                .json();
+        assertEquals(List.of(), numbers(empty.getJsonArray("events")));
+        assertTrue(empty.getString("next") != null && !empty.getBoolean("complete"));
+        assertTrue(empty.getJsonObject("searched").getInteger("events") < EVENTS / 2, empty::encode);
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
@@ -156,11 +157,13 @@ public final class ForwardPage {
         int last = -1;
         for (int i = rows.firstAfter(seen); i < end && hasRoom(); i++) {
             long weight = ArchivePage.weight(rows.type(i), rows.payloadLength(i));
-            bytes += weight;
-            if (i == end - 1 || bytes >= bytesMax || events.isEmpty() || rows.passes(by, i)) {
+            long discounted = weight / Skipped.DISCOUNT;
+            if (i == end - 1 || bytes + discounted >= bytesMax || events.isEmpty() || rows.passes(by, i)) {
+                bytes += weight;
                 rows.addTo(events, i);
                 last = i;
             } else {
+                bytes += discounted;
                 by.skip(1, weight);
             }
         }

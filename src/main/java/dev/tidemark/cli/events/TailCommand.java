@@ -57,7 +57,8 @@ public final class TailCommand extends StreamCommand {
     @Override
     public void run() {
         if (count != null && start.isGiven()) {
-            throw CommandFailure.usage("-n excludes --after and --from: after a start, all events are printed");
+            throw CommandFailure.usage(
+                    "-n excludes --after and --from, which --since stands for: after a start, all events are printed");
         }
         long n = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
         String name = Arguments.stream(stream);

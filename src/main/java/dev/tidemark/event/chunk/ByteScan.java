@@ -44,6 +44,11 @@ public final class ByteScan {
         return first('"', '\\', bytes, from, to);
     }
 
+    /** Index of the first of two bytes from {@code from} on, or {@code to} if there is none. */
+    public static int either(byte one, byte other, byte[] bytes, int from, int to) {
+        return first((char) (one & 0xff), (char) (other & 0xff), bytes, from, to);
+    }
+
     private static int first(char one, char other, byte[] bytes, int from, int to) {
         int at = from;
         for (; at + 8 <= to; at += 8) {
@@ -53,7 +58,7 @@ public final class ByteScan {
                 return at + (Long.numberOfTrailingZeros(found) >> 3);
             }
         }
-        while (at < to && bytes[at] != one && bytes[at] != other) {
+        while (at < to && bytes[at] != (byte) one && bytes[at] != (byte) other) {
             at++;
         }
         return at;

@@ -26,6 +26,10 @@ interface Condition {
             this.results = results;
         }
 
+        boolean holdsFor(Value value, Value literal) {
+            return (value.compare(literal) & results) != 0;
+        }
+
         /** The comparison that says the same when the sides are swapped. */
         Comparison mirrored() {
             return switch (this) {
@@ -36,6 +40,10 @@ interface Condition {
                 case GREATER -> LESS;
             };
         }
+    }
+
+    static Condition constant(boolean holds) {
+        return payload -> holds;
     }
 
     static Condition both(Condition first, Condition second) {
@@ -55,15 +63,22 @@ interface Condition {
     }
 
     static Condition compare(Operand operand, Comparison comparison, Value literal) {
-        return payload -> (operand.in(payload).compare(literal) & comparison.results) != 0;
+        Condition compared = payload -> comparison.holdsFor(operand.in(payload), literal);
+        return comparison == Comparison.EQUAL ? needing(literal, compared) : compared;
     }
 
     static Condition startsWith(Operand operand, Value literal) {
-        return payload -> operand.in(payload).startsWith(literal);
+        return needing(literal, payload -> operand.in(payload).startsWith(literal));
     }
 
     static Condition contains(Operand operand, Value literal) {
         TextSearch search = literal.search();
-        return payload -> operand.in(payload).contains(literal, search);
+        return needing(literal, payload -> operand.in(payload).contains(literal, search));
+    }
+
+    /** Spares most payloads the walk, for a condition that only holds if some string has the literal's text. */
+    private static Condition needing(Value literal, Condition condition) {
+        TextSearch search = literal.search();
+        return literal.isString() ? payload -> payload.mayHave(search) && condition.holds(payload) : condition;
     }
 }

@@ -77,6 +77,8 @@ public final class FilterParser {
             case '=' -> text.wrong("equality is '==', and there are no regular expressions", EXAMPLE);
             case '-' ->
                 text.wrong("a name with other signs than '_' stands in brackets and quotes", "@['user-id'] == 7");
+            case '(' -> text.wrong("a function stands before its path", "contains(@.origin, \"SF\")");
+            case 'i' -> text.wrong("there is no 'in'; conditions are joined by '&&' and '||'", "@.a == 1 || @.a == 2");
             default -> text.wrong("a condition is followed by '&&', '||' or the end", EXAMPLE);
         };
     }
@@ -152,6 +154,9 @@ public final class FilterParser {
                     "this function is a condition, and can't be compared",
                     "!" + SEARCH);
         }
+        if (left.literal != null && right.literal != null) {
+            return Condition.constant(comparison.holdsFor(left.literal, right.literal));
+        }
         if (right.literal != null) {
             return Condition.compare(left.operand, comparison, right.literal);
         }
@@ -179,6 +184,12 @@ public final class FilterParser {
         }
         if (text.seesNumber()) {
             return literal(start, Value.ofJson(text.number()));
+        }
+        if (text.peek() == '=') {
+            throw unexpected();
+        }
+        if ("“”„‘’".indexOf(text.peek()) >= 0) {
+            throw text.wrong("a string stands in straight quotes, not in typographic ones", EXAMPLE);
         }
         String word = text.name();
         if (text.peek() == '(' && !word.isEmpty()) {

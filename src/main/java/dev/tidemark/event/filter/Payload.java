@@ -2,7 +2,6 @@ package dev.tidemark.event.filter;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +50,11 @@ final class Payload {
     void unload() {
         bytes = NOTHING;
         value.setNothing();
+    }
+
+    /** False if no string in the payload has a text. Finding that out takes a fraction of a walk. */
+    boolean mayHave(TextSearch search) {
+        return form != Form.UNSEEN || search.mayBeIn(bytes, from, to);
     }
 
     boolean has(PathTree path) {
@@ -135,7 +139,11 @@ final class Payload {
 
     private static @Nullable PathTree named(PathTree[] steps, byte[] name, int start, int end) {
         for (PathTree step : steps) {
-            if (step.name.length == end - start && Arrays.equals(step.name, 0, end - start, name, start, end)) {
+            int same = step.name.length == end - start ? 0 : -1;
+            while (same >= 0 && same < step.name.length) {
+                same = step.name[same] == name[start + same] ? same + 1 : -1;
+            }
+            if (same >= 0) {
                 return step;
             }
         }

@@ -11,6 +11,12 @@ import java.util.List;
 public record Skipped(long events, long bytes) {
     public static final Skipped NONE = new Skipped(0, 0);
 
+    /**
+     * Divisor for skipped bytes when they count towards the size of a page that the archive reads upwards. They cost no memory, and a
+     * worker's turn costs as much as looking at hundreds of events.
+     */
+    public static final int DISCOUNT = 8;
+
     /** The events of {@code all} that aren't among {@code kept}. */
     public static Skipped between(List<Slice> all, List<Slice> kept) {
         return new Skipped(Slice.count(all) - Slice.count(kept), Slice.jsonBytes(all) - Slice.jsonBytes(kept));

@@ -1,5 +1,7 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.chunk.ByteScan;
+
 /** Finds one text in others, in linear time, by the method of Knuth, Morris and Pratt. Immutable. */
 final class TextSearch {
     private final byte[] wanted;
@@ -23,11 +25,24 @@ final class TextSearch {
     }
 
     boolean isIn(byte[] text, int from, int to) {
+        return find(text, from, to, false);
+    }
+
+    /** False if no string in this JSON can have the text. An escape could hide it. */
+    boolean mayBeIn(byte[] json, int from, int to) {
+        return find(json, from, to, true);
+    }
+
+    private boolean find(byte[] text, int from, int to, boolean orEscape) {
         int found = 0;
         for (int at = from; at < to && found < wanted.length; at++) {
-            if (found > 0 || text[at] == wanted[0]) {
-                found = foundAfter(found, text[at]);
+            if (found == 0) {
+                at = ByteScan.either(wanted[0], orEscape ? (byte) '\\' : wanted[0], text, at, to);
             }
+            if (at == to || (orEscape && text[at] == '\\')) {
+                return at < to;
+            }
+            found = foundAfter(found, text[at]);
         }
         return found == wanted.length;
     }

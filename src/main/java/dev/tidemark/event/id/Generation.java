@@ -64,6 +64,13 @@ public record Generation(long number) {
                 : EventId.PREFIX + " and 11 digits of 0-9A-Za-z, at most AzL8n0Y58m7";
     }
 
+    /** The highest position below an event that a cursor can name. No event lies between the two. */
+    public Position lastBelow(Position id) {
+        return isAdopted() && id.seq() == 0 && id.ms() > 0
+                ? new Position(id.ms() - 1, Long.MAX_VALUE)
+                : EventId.lastBelow(id);
+    }
+
     @Override
     public String toString() {
         byte[] digits = new byte[LENGTH];

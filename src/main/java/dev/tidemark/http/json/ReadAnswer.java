@@ -3,6 +3,7 @@ package dev.tidemark.http.json;
 import dev.tidemark.access.Right;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -66,6 +67,8 @@ public final class ReadAnswer {
     private long bytes;
     private int pullBytes;
 
+    private boolean lacksNewest;
+
     private boolean filtered;
     private long searchedEvents;
     private long skippedBytes;
@@ -116,7 +119,7 @@ public final class ReadAnswer {
         exchange.caller().must(Right.READ, name);
         int bytesOfPage = Math.min(pullBytes, exchange.pieceBytes());
         pullBytes = Math.min(PULL_BYTES, bytesOfPage * PULL_GROWTH);
-        exchange.onResult(scan.next(PULL_EVENTS, Math.min(bytesOfPage, bytesMax - bytes - skippedBytes)), page -> {
+        exchange.onResult(scan.next(PULL_EVENTS, Math.min(bytesOfPage, room())), page -> {
             if (page.succeeded()) {
                 long pageBytes = EventWriter.arrayBytes(page.result().events());
                 exchange.inTurn(pageBytes, () -> take(scan, page.result(), pageBytes));
@@ -124,6 +127,12 @@ public final class ReadAnswer {
                 failed(page.cause());
             }
         });
+    }
+
+    /** Bytes that the next page may be asked for. A search may look at more than that. */
+    private long room() {
+        long left = bytesMax - bytes - skippedBytes;
+        return filtered ? Math.max(Math.min(left, PULL_BYTES_FIRST), left / Skipped.DISCOUNT) : left;
     }
 
     private void take(Scan scan, ReadPage page, long pageBytes) {
@@ -152,7 +161,8 @@ public final class ReadAnswer {
                             "the newest events of stream '" + name + "' can't be read now; try again with this cursor")
                     .with("cursor", page.cursor().toString());
         }
-        if (!reached && jumpsOverEvents(page)) {
+        lacksNewest = !reached && jumpsOverEvents(page);
+        if (lacksNewest && request.before() != null) {
             throw new Problem(
                     Problem.Kind.UNAVAILABLE,
                     "the events of stream '" + name + "' just before this position can't be read now; try again");
@@ -189,12 +199,12 @@ public final class ReadAnswer {
     }
 
     /**
-     * True if a JSON page that continues a descending read begins below a part that is away. No page but the last is complete, so its client
+     * True if a JSON page of a descending read begins below a part that is away. No page but the last is complete, so its client
      * couldn't tell.
      */
     private boolean jumpsOverEvents(ReadPage page) {
         boolean endsAtThatPart = page.end() && Slice.count(page.events()) < request.limit();
-        return !lines && request.descending() && request.before() != null && !page.complete() && !endsAtThatPart;
+        return !lines && request.descending() && !page.complete() && !endsAtThatPart;
     }
 
     /** True if the answer has neither an event nor a gap so far. */
@@ -267,7 +277,7 @@ public final class ReadAnswer {
         out.ascii("],\"next\":").ascii(next == null ? "null" : "\"" + next + "\"");
         // A page before the last one never looks like the end.
         out.ascii(",\"complete\":").bool(complete && next == null);
-        out.gaps(generation, gaps);
+        out.ascii(lacksNewest ? ",\"lacks_newest\":true" : "").gaps(generation, gaps);
         out.ascii(",\"seam\":").seam(seam);
         close();
     }

@@ -112,7 +112,9 @@ public record SubscriptionStart(
             }
             boolean whole = page.gaps().isEmpty() && source.stream().lossAtStart() == null;
             return Future.succeededFuture(
-                    missing == 0 || whole ? at(ReaderPlace.at(EventId.lastBelow(reached)), List.of()) : earliest(null));
+                    missing == 0 || whole
+                            ? at(ReaderPlace.at(source.generation().lastBelow(reached)), List.of())
+                            : earliest(null));
         });
     }
 

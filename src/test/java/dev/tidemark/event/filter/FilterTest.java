@@ -52,6 +52,8 @@ class FilterTest {
             @ == -0                           # 0.000e+7                          # true
             @ > 1e999999999999999             # 1e99999999999999999999999         # true
             @ > 0 && @ < 1e-999999999999999   # 1e-99999999999999999999999        # true
+            "x" == 'x'                        # {}                                # true
+            @.a == "äb"                       # {"a":"ä\\u0062"}                  # true
             5 < @.a                           # {"a":1e+1}                        # true
             @ > "\\uffff"                     # "😀"                              # true
             @ == "😀"                         # "\\ud83d\\ude00"                  # true
@@ -90,6 +92,10 @@ class FilterTest {
             level == "error"         # 1  # begins with '@'
             $.level == "error"       # 1  # begins with '@'
             @.level = "error"        # 9  # equality is '=='
+            @.level === "error"      # 11 # equality is '=='
+            @.level == “error”       # 12 # straight quotes
+            @.a in [1, 2]            # 5  # no 'in'
+            @.a.contains("x")        # 13 # before its path
             @.level == error         # 12 # a string in quotes
             @.level == "error        # 12 # no closing quote
             @.a == 1 and @.b == 2    # 10 # '&&'
