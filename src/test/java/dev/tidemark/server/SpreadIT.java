@@ -374,10 +374,10 @@ class SpreadIT {
 
     @Test
     void anyNodeCountsTheEventsOfAllMembersThoughOneIsIdle() {
-        assertEquals(201, node(0).put("counted", "{\"spread\":3}").status());
+        assertEquals(201, node(0).put("charted", "{\"spread\":3}").status());
         String lines = "1\n".repeat(700);
         for (int batch = 0; batch < 20; batch++) {
-            HttpRequest.Builder request = node(0).request("/v1/streams/counted/events?member=" + batch % 2)
+            HttpRequest.Builder request = node(0).request("/v1/streams/charted/events?member=" + batch % 2)
                     .header("Content-Type", "application/x-ndjson");
             assertEquals(
                     201,
@@ -386,12 +386,12 @@ class SpreadIT {
         }
         for (int n = 0; n < 3; n++) {
             JsonObject counts =
-                    node(n).get("/v1/streams/counted/counts?buckets=1").json();
+                    node(n).get("/v1/streams/charted/counts?buckets=1").json();
             assertTrue(counts.getBoolean("complete"));
             assertEquals(14_000, objects(counts, "buckets").get(0).getInteger("events"));
         }
         JsonObject member =
-                node(1).get("/v1/streams/counted/counts?buckets=1&member=1").json();
+                node(1).get("/v1/streams/charted/counts?buckets=1&member=1").json();
         assertEquals(7_000, objects(member, "buckets").get(0).getInteger("events"));
     }
 
