@@ -68,7 +68,7 @@ public final class MemberNews {
     /** Takes news from a reader or another member. */
     void heard(KeeperStream stream, MemberCalls.News news) {
         Member member = of(stream);
-        member.follow(news.caughtUpMs());
+        member.siblings.follow(news.caughtUpMs());
         member.siblings.sealed(news.sealed());
         directory.reach(stream, news.newest());
     }
@@ -150,16 +150,6 @@ public final class MemberNews {
                     ? Future.failedFuture(
                             Problem.unavailable(Problem.Stored.NO, "the shard has left this node; nothing was stored"))
                     : align(standing);
-        }
-
-        /** Follows ids that are ahead, and tells the others once. The member that leads may die before it has told them all. */
-        void follow(long caughtUpMs) {
-            boolean isNews =
-                    caughtUpMs > Math.max(siblings.caughtUpMs(), ports.clock().wallMs());
-            siblings.follow(caughtUpMs);
-            if (isNews) {
-                var unused = all.tell(new MemberCalls.News(Position.ZERO, Position.ZERO, caughtUpMs), ASK_MS);
-            }
         }
 
         // ---- after appends

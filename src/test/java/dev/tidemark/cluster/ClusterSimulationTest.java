@@ -35,14 +35,7 @@ class ClusterSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void aBugInSpreadStreamsIsFound(SpreadMutant mutant) {
-        Simulation.assertFoundSoon(
-                mutant.toString(), mutant.symptom, seed -> new SpreadSimulation(mutant.seedsBefore + seed, mutant));
-    }
-
-    /** In this seed a member is killed after it has told only one other that its ids are ahead. */
-    @Test
-    void allMembersFollowIdsAheadThatOneHasHeardOf() {
-        assertDoesNotThrow(() -> new SpreadSimulation(11_820, SpreadMutant.NONE).run(Simulation.STEPS));
+        Simulation.assertFoundSoon(mutant.toString(), mutant.symptom, seed -> new SpreadSimulation(seed, mutant));
     }
 
     /** In this seed a node reconnects late, and finds a shard with a node that it has never seen. */

@@ -11,8 +11,8 @@ enum SpreadMutant {
     CURSOR_WITHOUT_A_FLOOR("twice"),
     /** A reader isn't told of one member's losses. */
     DROPS_THE_GAPS_OF_A_MEMBER("wasn't told"),
-    /** A hand-over doesn't name the members' frontiers, so the next owner is behind a sealed position. Few seeds show that. */
-    HANDS_OVER_WITHOUT_FRONTIERS("the position is ahead", 540),
+    /** A hand-over doesn't name the members' frontiers. */
+    HANDS_OVER_WITHOUT_FRONTIERS("below a sealed position"),
     /** The head takes a member that doesn't answer for one that has confirmed. */
     CONFIRMS_FOR_A_DEAD_MEMBER("member"),
     /** The head's next owner doesn't go on with a change. */
@@ -20,15 +20,7 @@ enum SpreadMutant {
 
     final String symptom;
 
-    /** Number of seeds that the search for the bug leaves out. */
-    final int seedsBefore;
-
     SpreadMutant(String symptom) {
-        this(symptom, 0);
-    }
-
-    SpreadMutant(String symptom, int seedsBefore) {
         this.symptom = symptom;
-        this.seedsBefore = seedsBefore;
     }
 }
