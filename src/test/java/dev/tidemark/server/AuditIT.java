@@ -144,13 +144,14 @@ class AuditIT {
 
     @Test
     void aLossThatOthersCausedIsNoMismatchOnceItIsAnnounced() {
-        start(Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off"));
+        Map<String, String> unpacked = Map.of("TIDEMARK_FOLD_MAX_LAG", "1h", "TIDEMARK_REDIS_PACK", "off");
+        start(unpacked);
         append(1, 10);
         server.kill();
         try (PlainRedis redis = PlainRedis.ofChild(dir.resolve("data"))) {
             String key = key(redis);
             redis.call("XDEL", key, entries(redis, key).get(3));
-            start(LAZY);
+            start(unpacked);
             // What a dead process left is folded in the background.
             eventually("announced", () -> sum(10, 9, 0, 1, 0).equals(sum()));
             eventually("told", () -> mismatchesMetric() == 0);
