@@ -76,7 +76,7 @@ final class ReadRoutes {
                     reads.tail(name, n, view, limits.pageBytesMax()),
                     tail -> tail(exchange, reads, tail, null, lines, control));
         } else {
-            Search search = Searcher.search(exchange, reads, name, filter, () -> !exchange.answered());
+            Search search = Searcher.search(exchange, reads, name, filter);
             exchange.on(
                     search.tail(n, view, limits.pageBytesMax()),
                     found -> tail(exchange, reads, found.tail(), found, lines, control));

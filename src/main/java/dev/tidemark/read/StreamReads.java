@@ -59,7 +59,7 @@ public final class StreamReads implements Reads, Audits.Port {
      * @param liveLog reads Redis
      * @param workers run the reads of archives
      * @param farWorkers run the reads that may have to wait for another machine
-     * @param searchWorkers run the reads of archives that have a filter. These never wait for a client, so few must run at once
+     * @param searchWorkers run the reads of archives that have a filter. Such reads keep a core busy, so these workers are few
      * @param tails asks keepers for tails
      * @param tailTimeoutMs longest time that a keeper may take for a tail
      * @param loops the event loops of subscriptions

@@ -100,20 +100,20 @@ final class FilteredTail {
                 : failure;
     }
 
-    /** @param bounded false for the events that aren't final: all must be seen, because they come in any order */
-    private void pull(Reads.Scan scan, boolean bounded, Promise<ReadPage> last) {
+    /** @param descending false for the events that aren't final: all must be seen, because they come in any order */
+    private void pull(Reads.Scan scan, boolean descending, Promise<ReadPage> last) {
         if (!search.client().isThere()) {
             last.fail(new Problem(Problem.Kind.UNAVAILABLE, "the client of the search has gone"));
             return;
         }
-        scan.next(Search.TURN_EVENTS, bounded ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES)
+        scan.next(Search.TURN_EVENTS, descending ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES)
                 .onFailure(last::fail)
                 .onSuccess(page -> search.client().later(() -> {
                     take(page);
-                    if (page.end() || (bounded && (full || searchedBytes >= bytesMax))) {
+                    if (page.end() || (descending && (full || searchedBytes >= bytesMax))) {
                         last.complete(page);
                     } else {
-                        pull(scan, bounded, last);
+                        pull(scan, descending, last);
                     }
                 }));
     }

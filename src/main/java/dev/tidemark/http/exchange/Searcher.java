@@ -16,12 +16,17 @@ public final class Searcher implements Search.Client {
         this.isThere = isThere;
     }
 
-    /** The client of a request that gets its answer in one piece. */
+    /** A client that is there until its request is answered or abandoned. */
     public static Search.Client whileUnanswered(Exchange exchange) {
         return new Searcher(exchange, () -> !exchange.answered());
     }
 
-    /** The search of a request. It stops when {@code isThere} says false. */
+    /** The search of a read or a tail. It stops when the request is answered or abandoned. */
+    public static Search search(Exchange exchange, Reads reads, StreamName name, Filter filter) {
+        return new Search(reads, name, filter, whileUnanswered(exchange), exchange.edge.searchFigures);
+    }
+
+    /** The search of a subscription. It stops when {@code isThere} says false. */
     public static Search search(
             Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
         return new Search(reads, name, filter, new Searcher(exchange, isThere), exchange.edge.searchFigures);

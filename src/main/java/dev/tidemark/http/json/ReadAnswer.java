@@ -100,8 +100,7 @@ public final class ReadAnswer {
         lastLineNs = exchange.nowNs();
         Future<Scan> started = filter == null
                 ? reads.scan(name, request)
-                : Searcher.search(exchange, reads, name, filter, () -> !exchange.answered())
-                        .scan(request);
+                : Searcher.search(exchange, reads, name, filter).scan(request);
         exchange.on(started, scan -> {
             if (exchange.isHead()) {
                 var unused = exchange.begin(form, -1);

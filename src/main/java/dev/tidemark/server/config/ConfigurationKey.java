@@ -1,5 +1,6 @@
 package dev.tidemark.server.config;
 
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.tier.StoreUrl;
 import java.math.BigDecimal;
@@ -188,7 +189,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("limits.subscriptions", ValueForm.count(1, 10_000_000), "10000");
 
     public static final ConfigurationKey<Integer> LIMITS_FILTERS =
-            key("limits.filters", ValueForm.count(1, 100_000), "256");
+            key("limits.filters", ValueForm.count(1, 100_000), Integer.toString(FilterLimit.DEFAULT));
     /** Bytes of requests and answers that one client may cause in a second. */
     public static final ConfigurationKey<Long> LIMITS_BYTES_PER_SECOND =
             key("limits.bytes_per_second", ValueForm.sizeOrNone("1KiB", "1TiB"), "none");

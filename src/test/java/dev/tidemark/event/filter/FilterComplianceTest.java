@@ -25,7 +25,7 @@ class FilterComplianceTest {
     private static final Pattern ONE_FILTER = Pattern.compile("\\$\\s*\\[\\s*\\?(.*)]", Pattern.DOTALL);
     private static final Pattern STRING = Pattern.compile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'");
     private static final String PATH = "@(\\s*(\\.\\w+|\\[[^\\]]*]))*";
-    /** What filters leave out, in a text without strings: the root, selectors of several values, the RFC's functions, two paths. */
+    /** Syntax outside our part, in a text without strings: the root, selectors of several values, the RFC's functions, two paths. */
     private static final Pattern LEFT_OUT =
             Pattern.compile("[$*:,?]|\\.\\.|[a-z]\\s*\\(|^[^\\[]*]|" + PATH + "\\s*[=!<>]=?\\s*@");
 
