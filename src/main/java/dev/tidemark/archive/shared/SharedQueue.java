@@ -19,9 +19,7 @@ import dev.tidemark.runtime.CheckedClock;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -73,19 +71,11 @@ public final class SharedQueue implements YoungStreams {
     private final Folders folders;
     private final Options options;
     private final LongSupplier wallMs;
-    /** Streams that have a folder, and still an entry. */
-    private final Set<Row> moved = ConcurrentHashMap.newKeySet();
+    private final @Nullable QueueUpkeep upkeep;
 
     private volatile Function<StreamId, Runnable> onMove = stream -> () -> {};
 
     private volatile boolean isAdmitted = true;
-    /** The last entry of the newest compaction. */
-    private volatile long compactedThrough;
-
-    // Guarded by the writer's lock.
-    private @Nullable Compaction compaction;
-    /** True if memory knows more than the files. */
-    private boolean needsCompaction;
 
     private SharedQueue(
             @Nullable SharedLog log, Folders folders, Options options, Executor worker, LongSupplier wallMs) {
@@ -94,6 +84,7 @@ public final class SharedQueue implements YoungStreams {
         this.options = options;
         this.wallMs = wallMs;
         writer = log == null ? null : new SharedWriter(log, rows, worker);
+        upkeep = log == null ? null : new QueueUpkeep(log, rows, writer(), options, wallMs);
     }
 
     /** Stands for the queue where there is none. It takes no stream. */
@@ -127,10 +118,10 @@ public final class SharedQueue implements YoungStreams {
             if (head.name().isEmpty() || options.isOurs.test(new StreamName(head.name()))) {
                 queue.rows.apply(entry, head);
             } else {
-                queue.needsCompaction = true;
+                queue.upkeep().needsCompaction = true;
             }
         });
-        queue.needsCompaction |= log.isHalfPruned();
+        queue.upkeep().needsCompaction |= log.isHalfPruned();
         queue.doubt(idsBelowMs);
         return queue;
     }
@@ -150,17 +141,13 @@ public final class SharedQueue implements YoungStreams {
 
     /** Brings the index up to date, which may have been lost. Until then, a loss of the queue's end would go unnoticed. Blocks. */
     public void completeIndex() {
-        try {
-            while (log != null && log.indexed() < log.end()) {
-                long before = log.indexed();
-                needsCompaction |= !log.extendIndex();
-                if (log.indexed() == before) {
-                    return;
-                }
-            }
-        } catch (ArchiveException e) {
-            LOG.warn("the index of the shared queue is completed later: {}", e.getMessage());
+        if (upkeep != null) {
+            upkeep.completeIndex();
         }
+    }
+
+    private QueueUpkeep upkeep() {
+        return Objects.requireNonNull(upkeep, "shared queue");
     }
 
     SharedLog log() {
@@ -419,7 +406,7 @@ public final class SharedQueue implements YoungStreams {
 
     private void moved(Row row, ArchiveAppender folder) {
         row.folder = folder;
-        moved.add(row);
+        upkeep().moved.add(row);
     }
 
     /**
@@ -480,7 +467,8 @@ public final class SharedQueue implements YoungStreams {
      * @param recordsToo true if only the tier can tell another machine which streams there are
      */
     public Position awaited(boolean recordsToo) {
-        return SharedLog.at(Math.max(compactedThrough, recordsToo ? rows.recordedThrough : 0));
+        return SharedLog.at(
+                Math.max(upkeep == null ? 0 : upkeep.compactedThrough, recordsToo ? rows.recordedThrough : 0));
     }
 
     /** Finds out whether files were lost. Blocks. */
@@ -500,56 +488,6 @@ public final class SharedQueue implements YoungStreams {
      * @return true if there is more to do at once
      */
     public boolean tend(Function<StreamId, Position> copied, Position queueCopied) {
-        if (log == null) {
-            return false;
-        }
-        writer().writing.lock();
-        try {
-            dropMoved(copied);
-            if (log.indexed() < log.end()) {
-                needsCompaction |= !log.extendIndex();
-            }
-            return compact(queueCopied.ms()) || log.indexed() < log.end() - 1_000;
-        } finally {
-            writer().writing.unlock();
-        }
-    }
-
-    private void dropMoved(Function<StreamId, Position> copied) {
-        moved.removeIf(row -> row.kind != Head.Kind.STREAM);
-        writer().first(moved.stream()
-                .filter(row -> !copied.apply(row.head().id())
-                        .isBefore(Summary.decode(row.summary).last()))
-                .map(row ->
-                        new Change(row.name, row.generation, head -> head == null ? null : head.gone(wallMs()), null))
-                .toList());
-    }
-
-    private boolean compact(long copied) {
-        Compaction running = compaction;
-        if (rows.hasBuried) {
-            // The events of a deleted stream go on time, also if Redis is away and its tombstone stays.
-            rows.hasBuried = false;
-            rows.removedMs = Math.min(rows.removedMs, wallMs());
-        }
-        if (running == null) {
-            long removedMs = rows.removedMs;
-            // A clock that was set back must not put an erasure off.
-            boolean erases = removedMs != Long.MAX_VALUE && Math.abs(wallMs() - removedMs) >= options.eraseWithinMs / 4;
-            boolean halfOutdated = rows.writtenBytes - rows.liveBytes >= Math.max(rows.liveBytes, options.fileBytes);
-            if (!erases && !halfOutdated && !needsCompaction) {
-                return false;
-            }
-            running = new Compaction(log(), rows, writer());
-            compaction = running;
-            needsCompaction = false;
-        }
-        boolean more = running.step(copied);
-        compactedThrough = Math.max(compactedThrough, running.end);
-        if (running.isDone()) {
-            needsCompaction |= !running.isComplete;
-            compaction = null;
-        }
-        return more;
+        return upkeep != null && upkeep.tend(copied, queueCopied);
     }
 }
