@@ -37,8 +37,11 @@ public final class IdleStreams {
         /** Makes the keys unless they are there, as if all events up to the watermark had been trimmed. */
         Future<Void> wake(StreamRecord stream, Position watermark);
 
+        /** Names a stream in the registry, and leaves its keys alone. */
+        Future<Void> register(StreamRecord stream);
+
         /** Removes the keys, unless they have an entry above the watermark. */
-        Future<Void> rest(StreamId stream, Position watermark);
+        Future<Void> rest(KeeperStream stream, Position watermark);
     }
 
     private static final class Handle extends WeakReference<KeeperStream> {
@@ -213,6 +216,7 @@ public final class IdleStreams {
                 last.certain(!isRegistered || ids.isCleanStart());
             }
             stream.idling().lacksKeys = !isRegistered && last.isCertain();
+            stream.idling().isUnregistered = !isRegistered && !last.isCertain();
         }
         stream.idling().isUnchecked = true;
         wake(stream);
@@ -234,6 +238,10 @@ public final class IdleStreams {
     /** See {@link KeeperStream#restoreKeys}. */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
         Idling idling = stream.idling();
+        if (idling.isUnregistered) {
+            // Otherwise the start after the next stop of the machine would take the stream for an idle one.
+            return keys.register(stream.record()).onSuccess(there -> idling.isUnregistered = false);
+        }
         if (!idling.lacksKeys) {
             return Future.succeededFuture();
         }
@@ -246,7 +254,7 @@ public final class IdleStreams {
         return directory
                 .callers
                 .here(idling.removal)
-                .transform(ended -> keys.wake(stream.entry.record(), watermark))
+                .transform(ended -> keys.wake(stream.record(), watermark))
                 .onSuccess(there -> idling.lacksKeys = false);
     }
 
@@ -326,7 +334,7 @@ public final class IdleStreams {
         idling.removal = directory
                 .callers
                 .here(idling.removal)
-                .transform(before -> keys.rest(stream.id(), stored.last()))
+                .transform(before -> keys.rest(stream, stored.last()))
                 .onFailure(failure -> wake(stream));
         return true;
     }

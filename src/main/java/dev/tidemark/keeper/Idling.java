@@ -17,6 +17,9 @@ final class Idling {
     volatile boolean staysAwake;
     /** True if Redis may lack the stream's keys without any loss. */
     volatile boolean lacksKeys;
+    /** True if the registry in Redis may lack the stream, although its keys must stay as they are. */
+    volatile boolean isUnregistered;
+
     /** True if the previous process may have left events in Redis. Only an opening tells. */
     volatile boolean isUnchecked;
     /** True if the stream was read or written since the last look. */

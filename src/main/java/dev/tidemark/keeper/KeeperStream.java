@@ -1,6 +1,7 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.OrdinalRange;
@@ -118,6 +119,10 @@ public final class KeeperStream implements LiveStream {
     @Override
     public StreamSettings settings() {
         return entry.settings();
+    }
+
+    public StreamRecord record() {
+        return entry.record();
     }
 
     /** See {@link CatalogEntry#apply}. */

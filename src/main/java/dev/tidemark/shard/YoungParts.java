@@ -16,6 +16,7 @@ import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.IdleStreams;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.Keepers;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -163,8 +164,13 @@ final class YoungParts implements IdleStreams.Keys {
     }
 
     @Override
-    public Future<Void> rest(StreamId stream, Position watermark) {
-        return liveLog.rest(stream, watermark);
+    public Future<Void> register(StreamRecord stream) {
+        return liveLog.register(stream.id(), RecordText.description(stream));
+    }
+
+    @Override
+    public Future<Void> rest(KeeperStream stream, Position watermark) {
+        return liveLog.rest(stream.id(), watermark);
     }
 
     /**

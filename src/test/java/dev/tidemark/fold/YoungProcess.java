@@ -360,8 +360,13 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
     }
 
     @Override
-    public Future<Void> rest(StreamId stream, Position watermark) {
-        return delay().compose(sent -> world.redis.rest(stream, watermark));
+    public Future<Void> register(StreamRecord stream) {
+        return inRedis(() -> world.redis.register(stream.id(), RecordText.description(stream)));
+    }
+
+    @Override
+    public Future<Void> rest(KeeperStream stream, Position watermark) {
+        return delay().compose(sent -> world.redis.rest(stream.id(), watermark));
     }
 
     // ---- records

@@ -79,7 +79,9 @@ final class Row {
     synchronized void lose(byte[] seen) {
         if (summary == seen) {
             Summary before = Summary.decode(seen);
-            watermark = Position.max(before.last(), Objects.requireNonNullElse(watermark, Position.ZERO));
+            Position had = Position.max(before.last(), Objects.requireNonNullElse(watermark, Position.ZERO));
+            // Excerpts that told only of a loss leave nothing to search for.
+            watermark = had.equals(Position.ZERO) ? null : had;
             summary = before.lost().encode();
         }
     }
