@@ -59,6 +59,10 @@ public final class ForeignEntryCheck {
         long lastOrdinal = memory.lastOrdinal();
         return appender.census(context.stripe)
                 .compose(census -> {
+                    if (!memory.isOpen()) {
+                        // The stream has become idle or was deleted meanwhile, so its key is rightly gone.
+                        return Future.succeededFuture(false);
+                    }
                     boolean more = census.surplus() > surplus && context.clock.monotonicNs() - searchAtNs >= 0;
                     if (census.exists() && (census.hasForeignEnd() || more)) {
                         return search(appender);

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Audits the streams of the process all the time, one after the other. Each beat takes a few of the changed streams first, and then a few
@@ -134,12 +135,9 @@ public final class Audits {
     }
 
     private Future<Void> next(Deque<LiveStream> from, int left) {
-        LiveStream stream = left == 0 ? null : from.poll();
+        LiveStream stream = left == 0 ? null : takeOpen(from);
         if (stream == null) {
             return Future.succeededFuture();
-        }
-        if (stream.isDeleted() || !isOpen(stream)) {
-            return next(from, left);
         }
         Seen now = standing(stream);
         return port.audit(stream).transform(audited -> {
@@ -150,6 +148,15 @@ public final class Audits {
             }
             return next(from, left - 1);
         });
+    }
+
+    /** Skips the streams that were deleted or have become idle since the scan, which may be many thousands. */
+    private static @Nullable LiveStream takeOpen(Deque<LiveStream> from) {
+        LiveStream stream = from.poll();
+        while (stream != null && (stream.isDeleted() || !isOpen(stream))) {
+            stream = from.poll();
+        }
+        return stream;
     }
 
     private void charge(StreamAudit audit) {

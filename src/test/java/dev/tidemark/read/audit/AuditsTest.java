@@ -91,6 +91,16 @@ class AuditsTest {
     }
 
     @Test
+    void skipsAnyNumberOfStreamsThatHaveClosedSinceTheScan() {
+        for (int i = 0; i < 50_000; i++) {
+            stream("s" + i, 5);
+        }
+        assertTrue(audits.beat().succeeded());
+        streams.subList(0, 49_999).forEach(stream -> stream.snapshot = StripeSnapshot.COLD);
+        assertEquals("s49999", second().get(0));
+    }
+
+    @Test
     void thoseThatChangedComeFirstAndTheOthersRoundAndRound() {
         List<FixedStream> many = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
