@@ -66,7 +66,10 @@ final class SingleServer extends Service {
                 .onSuccess(warm -> {
                     shard.beginWork();
                     edges.watchFiles(steps::areStopping, () -> {});
-                    HeapReturn.every(configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER));
+                    HeapReturn.every(
+                            configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
+                            vertx,
+                            shard.figures().idleStreams());
                 });
     }
 

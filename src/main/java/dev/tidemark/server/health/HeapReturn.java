@@ -1,8 +1,11 @@
 package dev.tidemark.server.health;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.VMOption;
+import io.vertx.core.Vertx;
 import java.lang.management.ManagementFactory;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,23 +25,43 @@ public final class HeapReturn {
     /**
      * Sets the interval of collections and the share of free heap, unless the command line has set them. Another JVM or collector does
      * without.
+     *
+     * @return true if the interval was set
      */
-    public static void every(long ms) {
+    @CanIgnoreReturnValue
+    public static boolean every(long ms) {
         HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         try {
             if (machine != null && machine.getVMOption("UseG1GC").getValue().equals("true")) {
-                setDefault(machine, INTERVAL, ms);
                 setDefault(machine, FREE_PERCENT_MIN, 20);
                 setDefault(machine, FREE_PERCENT_MAX, 50);
+                return setDefault(machine, INTERVAL, ms);
             }
         } catch (IllegalArgumentException | UnsupportedOperationException unknown) {
             LOG.debug("this JVM isn't told to give heap back: {}", unknown.getMessage());
         }
+        return false;
     }
 
-    private static void setDefault(HotSpotDiagnosticMXBean machine, String option, long value) {
-        if (machine.getVMOption(option).getOrigin() == VMOption.Origin.DEFAULT) {
+    /**
+     * The same for a server that may have idle streams. A collection visits each of them, so each lengthens the interval by a millisecond.
+     * That keeps their share of a core the same, however many there are.
+     */
+    public static void every(long ms, Vertx vertx, IntSupplier idleStreams) {
+        if (every(ms)) {
+            HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            Runnable adapt = () -> machine.setVMOption(INTERVAL, Long.toString(ms + idleStreams.getAsInt()));
+            adapt.run();
+            vertx.setPeriodic(ms, timer -> adapt.run());
+        }
+    }
+
+    @CanIgnoreReturnValue
+    private static boolean setDefault(HotSpotDiagnosticMXBean machine, String option, long value) {
+        boolean isDefault = machine.getVMOption(option).getOrigin() == VMOption.Origin.DEFAULT;
+        if (isDefault) {
             machine.setVMOption(option, Long.toString(value));
         }
+        return isDefault;
     }
 }
