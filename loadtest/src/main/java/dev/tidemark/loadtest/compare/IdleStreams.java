@@ -20,6 +20,10 @@ final class IdleStreams {
     private static final int EVENTS = 20;
     private static final int CONNECTIONS = 64;
     private static final int FEW = 1_000;
+    /** Clients wait while so many streams aren't idle yet. They can make streams faster than those become idle, until the heap is full. */
+    private static final int AWAKE_MAX = 10_000;
+
+    private static final long AWAKE_LOOK_MS = 400;
     private static final int RESTARTS = 3;
     private static final long REFUSED_PAUSE_MS = 100;
     private static final Pattern IDLE = Pattern.compile("(?m)^tidemark_streams_idle (\\S+)");
@@ -28,6 +32,8 @@ final class IdleStreams {
     private final Tidemark.Start start;
     private final Ring<byte[]> bodies;
     private final AtomicLong made = new AtomicLong();
+    /** Guarded by this. */
+    private long knownIdle;
 
     IdleStreams(CompareOptions options) throws IOException {
         this.options = options;
@@ -77,7 +83,8 @@ final class IdleStreams {
         } finally {
             server.close();
         }
-        return "One server with a heap of 1 GiB. Each stream has " + EVENTS + " events.\n\n" + table;
+        return "One server with a heap of 1 GiB. Each stream has " + EVENTS + " events, and at most "
+                + Unit.EVENTS.number(AWAKE_MAX) + " are awake at a time.\n\n" + table;
     }
 
     /** Makes streams until there are so many, and waits until all are idle. Gives the rate of that. */
@@ -87,6 +94,7 @@ final class IdleStreams {
         Throughput.onThreads(IntStream.range(0, CONNECTIONS).boxed().toList(), client -> {
             try (Http http = server.connect()) {
                 for (long n = made.getAndIncrement(); n < count; n = made.getAndIncrement()) {
+                    awaitRoom(server, n);
                     byte[] request =
                             Http.request("POST", ManyRun.path(n) + "/events", "application/x-ndjson", bodies.next());
                     // A full heap has room again once more streams are idle.
@@ -104,6 +112,13 @@ final class IdleStreams {
             Thread.sleep(REFUSED_PAUSE_MS);
         }
         return (count - before) * 1e9 / (System.nanoTime() - beganNs);
+    }
+
+    private synchronized void awaitRoom(Tidemark server, long number) throws IOException, InterruptedException {
+        while (number >= knownIdle + AWAKE_MAX) {
+            Thread.sleep(AWAKE_LOOK_MS);
+            knownIdle = (long) idle(server);
+        }
     }
 
     private static double idle(Tidemark server) throws IOException {
