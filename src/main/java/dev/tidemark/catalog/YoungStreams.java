@@ -36,7 +36,11 @@ public interface YoungStreams {
     /** Number of young streams. Takes a walk over all of them. */
     int count();
 
-    /** The names from this one on, in their order. Some may belong to streams that have just got a folder. */
+    /**
+     * The names from this one on, in their order. Some may belong to streams that have just got a folder.
+     *
+     * @throws dev.tidemark.event.id.Problem in the first seconds after a start with very many streams
+     */
     Iterator<String> namesFrom(String first);
 
     /** Has {@link #takeDue} give a stream from a time on, Unix milliseconds. An earlier time stays. */

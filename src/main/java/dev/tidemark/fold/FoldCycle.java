@@ -121,7 +121,7 @@ class FoldCycle {
         }
         fold.archiveHas(ArchivedStripes.accounted(fold.stream, fold.archive));
         fold.known = true;
-        fold.knowsLiveLog = false;
+        fold.knowsLiveLog = TrimWindow.knowsFromMemory(fold);
         return knowLiveLog(fold).otherwiseEmpty();
     }
 

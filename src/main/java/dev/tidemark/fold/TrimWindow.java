@@ -45,6 +45,25 @@ final class TrimWindow {
         return span == null ? Position.ZERO : span.last().next();
     }
 
+    /**
+     * Takes the start and size of the live log from memory, at the first fold of a new young stream. Nothing was trimmed yet, and most such
+     * streams have only this fold, so Redis is spared three commands for each. False for any other fold.
+     */
+    static boolean knowsFromMemory(StreamFold fold) {
+        if (!fold.stream.isNewAndYoung() || !fold.archive.provenThrough().equals(Position.ZERO)) {
+            return false;
+        }
+        StreamSnapshot memory = fold.stream.snapshot();
+        Position first = memory.floor().equals(Position.ZERO) ? memory.positionOf(1) : null;
+        if (first == null) {
+            return false;
+        }
+        fold.firstLive = first;
+        fold.liveLog = new FoldStatus.LiveLog(
+                first, memory.lastOrdinal(), memory.payloadBytesAfter(Position.ZERO), memory.lastOrdinal());
+        return true;
+    }
+
     // ---- answers of Redis ----
 
     /**

@@ -380,7 +380,12 @@ public final class KeeperStream implements LiveStream {
 
     /** True for a young stream whose empty key was made within the last second. Its first opening has nothing to ask. */
     public boolean isJustCreated(long nowMs) {
-        return createdHere && mayBecomeIdle() && Math.abs(nowMs - createdMs()) < 1_000;
+        return isNewAndYoung() && Math.abs(nowMs - createdMs()) < 1_000;
+    }
+
+    @Override
+    public boolean isNewAndYoung() {
+        return createdHere && mayBecomeIdle();
     }
 
     private void touch() {

@@ -161,6 +161,9 @@ public final class IdleRound {
         // Also a fold without events proves that the archive is still there.
         return archives.foldAll(stream).compose(folded -> {
             Position lostThrough = stream.lostAtEnd();
+            if (lostThrough.equals(Position.ZERO) && !archives.hasForGood(stream)) {
+                return Future.succeededFuture(false);
+            }
             return archives.prepare(stream, lostThrough)
                     .compose(prepared -> archives.hasForGood(stream)
                             ? keepers.rest(stream, folded, lostThrough)

@@ -202,6 +202,7 @@ final class YoungParts implements IdleStreams.Keys {
     // ---- upkeep; these calls block
 
     void planAll() {
+        queue.sortNames();
         Objects.requireNonNull(idle).planAll();
     }
 

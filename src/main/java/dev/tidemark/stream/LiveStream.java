@@ -187,6 +187,11 @@ public interface LiveStream {
         return false;
     }
 
+    /** True for a young stream that this process has created, and that hasn't been idle. */
+    default boolean isNewAndYoung() {
+        return false;
+    }
+
     /** Notes that the stream is read, so that its keepers hold on to their memory for a while. */
     default void used() {}
 

@@ -4,11 +4,9 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of the shared queue, as its entries tell them. One thread at a time applies entries; any thread reads. */
@@ -16,7 +14,7 @@ final class Rows {
     /** Most attributes that are kept parsed. */
     private static final int PARSED_MAX = 1_000;
 
-    private final ConcurrentSkipListMap<String, Row> byName = new ConcurrentSkipListMap<>();
+    final RowsByName byName = new RowsByName();
     /** By generation, because another stream may have the name by now. */
     private final Map<Long, Row> tombstones = new ConcurrentHashMap<>();
 
@@ -62,19 +60,21 @@ final class Rows {
     private void put(long entry, Head head) {
         Row known = find(head.name(), head.generation());
         Row row = known == null ? new Row(head) : known;
-        liveBytes += head.weight() - (known == null ? 0 : known.head().weight());
-        writtenBytes += head.weight();
-        if (known == null || !known.head().hasRecordOf(head)) {
+        Head before = known == null ? null : known.head();
+        long weight = head.weight();
+        liveBytes += weight - (before == null ? 0 : before.weight());
+        writtenBytes += weight;
+        if (before == null || !before.hasRecordOf(head)) {
             recordedThrough = entry;
             hasBuried |= head.kind() == Head.Kind.TOMBSTONE;
         }
         row.take(entry, head, copiedThrough);
         if (head.kind() == Head.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
-            byName.remove(row.name, row);
+            byName.remove(row);
         } else if (known == null) {
             // Only a stream whose creation has failed can still be there.
-            remove(byName.put(row.name, row));
+            remove(byName.put(row));
         }
     }
 
@@ -82,7 +82,7 @@ final class Rows {
         if (row != null) {
             liveBytes -= row.head().weight();
             row.kind = Head.Kind.GONE;
-            byName.remove(row.name, row);
+            byName.remove(row);
             tombstones.remove(row.generation, row);
         }
     }
@@ -99,26 +99,23 @@ final class Rows {
     /** The stream of that name, also if it has just got a folder. */
     @Nullable
     Row find(String name) {
-        return byName.get(name);
+        return byName.find(name);
     }
 
     /** The row of an incarnation, or its tombstone. */
     @Nullable
     Row find(String name, long generation) {
-        Row row = byName.get(name);
+        Row row = byName.find(name);
         return row != null && row.generation == generation ? row : tombstones.get(generation);
     }
 
+    /** In no order. */
     Collection<Row> streams() {
-        return byName.values();
+        return byName.all();
     }
 
     Collection<Row> tombstones() {
         return tombstones.values();
-    }
-
-    Iterator<String> namesFrom(String first) {
-        return byName.tailMap(first).keySet().iterator();
     }
 
     StreamRecord record(Head head) {

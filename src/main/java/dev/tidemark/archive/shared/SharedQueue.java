@@ -4,11 +4,9 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.shared.SharedWriter.Change;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
-import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -16,6 +14,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CheckedClock;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -44,6 +43,8 @@ public final class SharedQueue implements YoungStreams {
     public static final String NOTE_FILE = "key.json";
     /** No entry has more excerpts than this. */
     static final int BYTES_CEILING = 1 << 20;
+    /** A start doesn't wait until more streams than these are sorted. */
+    private static final int SORTED_AT_START_MAX = 20_000;
 
     /**
      * The limits of a queue.
@@ -92,7 +93,9 @@ public final class SharedQueue implements YoungStreams {
         Folders never = (record, note, excerpts) -> {
             throw new IllegalStateException("there is no shared queue");
         };
-        return new SharedQueue(null, never, new Options(0, Long.MAX_VALUE, 0), Runnable::run, () -> 0);
+        SharedQueue none = new SharedQueue(null, never, new Options(0, Long.MAX_VALUE, 0), Runnable::run, () -> 0);
+        none.sortNames();
+        return none;
     }
 
     /**
@@ -123,6 +126,9 @@ public final class SharedQueue implements YoungStreams {
         });
         queue.upkeep().needsCompaction |= log.isHalfPruned();
         queue.doubt(idsBelowMs);
+        if (queue.rows.streams().size() <= SORTED_AT_START_MAX) {
+            queue.sortNames();
+        }
         return queue;
     }
 
@@ -211,16 +217,7 @@ public final class SharedQueue implements YoungStreams {
             return null;
         }
         StreamRecord record = rows.record(head);
-        Summary summary = Summary.decode(head.summary());
-        return new Young(
-                record,
-                summary.last(),
-                summary.finish() == null ? null : new Finish(summary.last(), summary.finish()),
-                !summary.isCertain() || summary.count().lost() > 0,
-                summary.bytes(),
-                summary.firstCycle() == summary.lastCycle()
-                        ? Long.MAX_VALUE
-                        : RollFiles.of(record.fixed().roll()).startMs(summary.firstCycle() + 1));
+        return Summary.decode(head.summary()).of(record);
     }
 
     @Override
@@ -228,9 +225,18 @@ public final class SharedQueue implements YoungStreams {
         return (int) rows.streams().stream().filter(Row::isYoung).count();
     }
 
+    public boolean isEmpty() {
+        return rows.streams().isEmpty();
+    }
+
+    /** Lets a large queue answer {@link #namesFrom}. Blocks. */
+    public void sortNames() {
+        rows.byName.sort();
+    }
+
     @Override
     public Iterator<String> namesFrom(String first) {
-        return rows.namesFrom(first);
+        return rows.byName.namesFrom(first);
     }
 
     @Override
@@ -251,6 +257,7 @@ public final class SharedQueue implements YoungStreams {
     public List<StreamRecord> streams(Predicate<Generation> wanted) {
         return rows.streams().stream()
                 .filter(row -> row.isYoung() && wanted.test(new Generation(row.generation)))
+                .sorted(Comparator.comparing(row -> row.name))
                 .map(row -> rows.record(row.head()))
                 .toList();
     }

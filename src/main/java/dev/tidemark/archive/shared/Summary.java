@@ -3,6 +3,9 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -122,6 +125,19 @@ record Summary(
                 finished == null ? finish : finished,
                 proven.isAfter(totals.last) ? proven : Position.ZERO,
                 accounted ? 0 : provenOrdinal);
+    }
+
+    /** The stream with this archive, as others see it without an opening. */
+    YoungStreams.Young of(StreamRecord record) {
+        return new YoungStreams.Young(
+                record,
+                last,
+                finish == null ? null : new Finish(last, finish),
+                !isCertain() || count.lost() > 0,
+                bytes,
+                firstCycle == lastCycle
+                        ? Long.MAX_VALUE
+                        : RollFiles.of(record.fixed().roll()).startMs(firstCycle + 1));
     }
 
     byte[] encode() {

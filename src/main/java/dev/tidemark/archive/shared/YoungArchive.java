@@ -313,7 +313,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     public Position prove() {
         unforced = null;
         Seen now = seen();
-        if (row.folder == null && now.summary.body() > queue.log().prove()) {
+        // A proof waits for the force under way. An archive without an entry needs none, because each write has its
+        // own.
+        long body = now.summary.body();
+        if (row.folder == null && body > 0 && body > queue.log().prove()) {
             row.lose(now.encoded);
         }
         return look(ArchiveAppender::prove, young -> readableThrough());

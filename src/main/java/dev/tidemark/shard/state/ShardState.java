@@ -59,7 +59,7 @@ public interface ShardState {
         }
 
         public boolean exist() {
-            return queue.namesFrom("").hasNext();
+            return !queue.isEmpty();
         }
     }
 

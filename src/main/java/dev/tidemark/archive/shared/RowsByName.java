@@ -1,0 +1,80 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.event.id.Problem;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows of living streams. Look-ups go by hash. Only lists need the order of the names, which costs several times as much, so a start
+ * reads the queue without it. One thread at a time changes the rows, and another may sort them meanwhile; any thread reads.
+ */
+final class RowsByName {
+    private final Map<String, Row> byHash = new ConcurrentHashMap<>();
+    private final ConcurrentSkipListMap<String, Row> inOrder = new ConcurrentSkipListMap<>();
+
+    /** True from the moment when changes must go into the order too. */
+    private volatile boolean keepsOrder;
+
+    private volatile boolean isSorted;
+
+    @Nullable
+    Row find(String name) {
+        return byHash.get(name);
+    }
+
+    /** In no order. */
+    Collection<Row> all() {
+        return byHash.values();
+    }
+
+    /** Gives the row that had the name before. */
+    @Nullable
+    Row put(Row row) {
+        Row before = byHash.put(row.name, row);
+        if (keepsOrder) {
+            inOrder.put(row.name, row);
+        }
+        return before;
+    }
+
+    /** Does nothing if another row has the name by now. */
+    void remove(Row row) {
+        byHash.remove(row.name, row);
+        inOrder.remove(row.name, row);
+    }
+
+    /** Brings the rows into order, unless they are. Takes some microseconds for each. */
+    synchronized void sort() {
+        if (isSorted) {
+            return;
+        }
+        keepsOrder = true;
+        Row[] rows = byHash.values().toArray(Row[]::new);
+        // Insertions in order pass the same few nodes, which stay in the processor's cache.
+        Arrays.sort(rows, Comparator.comparing(row -> row.name));
+        for (Row row : rows) {
+            inOrder.putIfAbsent(row.name, row);
+            if (!row.equals(byHash.get(row.name))) {
+                inOrder.remove(row.name, row);
+            }
+        }
+        isSorted = true;
+    }
+
+    /** @throws Problem until the rows are sorted */
+    Iterator<String> namesFrom(String first) {
+        if (!isSorted) {
+            throw Problem.unavailable(
+                    Problem.Stored.NO,
+                    "the " + byHash.size()
+                            + " young streams are still being sorted after a start; list them again soon");
+        }
+        return inOrder.tailMap(first).keySet().iterator();
+    }
+}
