@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 /**
  * A cluster under load, to which faults are done. Each stream has a producer and a subscriber, through any nodes. After each fault,
  * subscribers and a new read must have every acknowledged event once and in order. One stream is spread over all nodes. The longest silence of a producer is measured.
+ * Nodes with a shared queue also get {@link ClusterYoungStreams}.
  */
 final class ClusterHarness implements AutoCloseable {
     /** Events per second of all producers together. */
@@ -29,17 +30,21 @@ final class ClusterHarness implements AutoCloseable {
     private final Random random;
     private final LocalCluster cluster;
     private final List<ClusterStream> streams = new ArrayList<>();
+    private final ClusterMarks marks;
     private ClusterSpreadStream spread;
+    private ClusterYoungStreams young;
 
     ClusterHarness(Path dir, NodeNetwork network, ClusterRedis redis, long seed) throws IOException {
         this.seed = seed;
         random = new Random(seed);
         cluster = new LocalCluster(dir, network, redis);
+        marks = new ClusterMarks(cluster.tier());
     }
 
     /** Starts the nodes and creates the streams. */
-    void start() {
+    void start() throws InterruptedException {
         cluster.start();
+        young = new ClusterYoungStreams(cluster, marks);
         for (int i = 0; i < STREAMS; i++) {
             streams.add(new ClusterStream("flights-" + i, i, cluster, seed, RATE / STREAMS));
         }
@@ -54,22 +59,32 @@ final class ClusterHarness implements AutoCloseable {
         try (StallMeter meter = new StallMeter()) {
             writers().forEach(ProducerWriter::start);
             awaitAppends();
-            streams.forEach(stream -> stream.checkMarks(node, ledger));
+            young.awaitIdle();
+            checkMarks(node, ledger);
+            young.beforeFault();
             long silenceMs = during(() -> inject(fault, node, ledger), ledger);
-            streams.forEach(stream -> stream.checkMarks(node, ledger));
+            young.afterFault(cluster.apiBeside(node), ledger);
+            checkMarks(node, ledger);
             long repairMs = during(() -> repair(fault, node, ledger), ledger);
-            streams.forEach(stream -> stream.checkMarks(node, ledger));
+            checkMarks(node, ledger);
             writers().forEach(ProducerWriter::stopSoon);
             writers().forEach(ProducerWriter::stop);
             for (ClusterStream stream : streams) {
                 settle(stream.name(), () -> stream.settle(ledger), ledger);
             }
             settle("the spread stream", () -> spread.settle(ledger), ledger);
+            settle("the short streams", () -> young.settle(ledger), ledger);
             boolean stalled = meter.lateMsMax() > STALLED_MS;
             // The repair after a node was added is an ordered stop, which has the same limit.
             long judgedMs = fault == ClusterFault.NODE_ADDED ? Math.max(silenceMs, repairMs) : silenceMs;
             return new ClusterRounds.Round(fault, judgedMs, repairMs, acked() - before, ledger, stalled);
         }
+    }
+
+    /** Checks that W and S haven't gone back, without asking the node that the fault hits. */
+    private void checkMarks(NodeProcess hit, Ledger ledger) {
+        streams.forEach(stream -> marks.checkShown(stream.name(), cluster.apiBeside(hit), ledger));
+        marks.checkSafe(ledger);
     }
 
     private static void settle(String stream, Step comparison, Ledger ledger) throws InterruptedException {
@@ -174,6 +189,9 @@ final class ClusterHarness implements AutoCloseable {
         streams.forEach(ClusterStream::close);
         if (spread != null) {
             spread.close();
+        }
+        if (young != null) {
+            young.close();
         }
         cluster.close();
     }

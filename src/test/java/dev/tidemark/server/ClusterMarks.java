@@ -1,73 +1,96 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.shared.CopiedEntries;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.QueueSegments;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
 /**
- * Checks that the two marks of a stream never go back: the watermark W as any node shows it, and the safe mark S as the names of the
- * segments tell it. No node may show a W above S, because that W would go back if the node died now.
+ * Checks that the two marks of streams never go back: the watermark W as any node shows it, and the safe mark S as the tier has it. S is in
+ * the names of a stream's own segments, or for a young stream in the copy of its shard's shared queue. No node may show a W above S, because
+ * that W would go back if the node died now.
  */
 final class ClusterMarks {
     private static final Pattern SEGMENT = Pattern.compile(".*/(\\d+)-(\\d+)_[^/]*\\.seg");
 
-    private final String stream;
     private final Path tier;
-    private String shown = "";
-    private String safe = "";
 
-    ClusterMarks(String stream, Path tier) {
-        this.stream = stream;
+    // The marks of each stream, as ids; empty before its first event.
+    private final Map<String, String> shown = new HashMap<>();
+    private final Map<String, String> safe = new HashMap<>();
+
+    ClusterMarks(Path tier) {
         this.tier = tier;
     }
 
-    /** Looks at both marks. A node that can't answer for the stream now says so, and its W doesn't count. */
-    void check(Api node, Ledger ledger) {
+    /** Looks at W, which wakes an idle stream. A node that can't answer for the stream now says so, and its W doesn't count. */
+    void checkShown(String stream, Api node, Ledger ledger) {
         Api.Answer tail = node.get(Api.stream(stream) + "/tail?n=1");
+        shown.putIfAbsent(stream, "");
         if (tail.status() == 200 && tail.json().getBoolean("complete")) {
             String now =
                     Objects.requireNonNullElse(tail.json().getJsonObject("seam").getString("watermark"), "");
-            notBelow("W", now, shown, ledger);
-            shown = now;
+            notBelow(stream, "W", now, shown.get(stream), ledger);
+            shown.put(stream, now);
         }
-        String inTier = Awaitility.await("the tier is listed")
+    }
+
+    /** Notes that a stream is idle. Redis has none of its events then, so its W is its last event. */
+    void idle(String stream, String lastId) {
+        shown.put(stream, lastId);
+    }
+
+    /** Looks at S of all streams that have come up so far. */
+    void checkSafe(Ledger ledger) {
+        Map<String, Position> inTier = Awaitility.await("the tier is listed")
                 .pollDelay(Duration.ZERO)
                 .pollInSameThread()
                 .ignoreExceptionsInstanceOf(NoSuchFileException.class)
-                .until(this::newestInTier, id -> true);
-        notBelow("S", inTier, safe, ledger);
-        notBelow("S, compared with W,", inTier, shown, ledger);
-        safe = inTier;
+                .until(this::newestInTier, all -> true);
+        shown.forEach((stream, watermark) -> {
+            Position newest = inTier.getOrDefault(stream, Position.ZERO);
+            String now = newest.equals(Position.ZERO) ? "" : EventId.of(newest).toString();
+            notBelow(stream, "S", now, safe.getOrDefault(stream, ""), ledger);
+            notBelow(stream, "S, compared with W,", now, watermark, ledger);
+            safe.put(stream, now);
+        });
     }
 
-    private void notBelow(String mark, String now, String least, Ledger ledger) {
+    private static void notBelow(String stream, String mark, String now, String least, Ledger ledger) {
         if (now.compareTo(least) < 0) {
             ledger.watermarkBack(stream + ": " + mark + " is '" + now + "', below '" + least + "'");
         }
     }
 
-    private String newestInTier() throws IOException {
-        Position newest = Position.ZERO;
+    private Map<String, Position> newestInTier() throws IOException {
+        Map<String, Position> newest = new HashMap<>();
         for (Path shard : Disk.entries(tier)) {
-            for (ObjectStore.Stored object :
-                    new DirectoryStore(shard).list("s/" + stream + "/", "", Integer.MAX_VALUE)) {
-                Matcher name = SEGMENT.matcher(object.name());
-                if (name.matches()) {
-                    newest = Position.max(
-                            newest, new Position(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
+            DirectoryStore store = new DirectoryStore(shard);
+            // The queue comes first, so that a stream that moves meanwhile is found in one of the two places.
+            newest.putAll(CopiedEntries.newestEvents(QueueSegments.excerpts(store)));
+            for (String stream : shown.keySet()) {
+                for (ObjectStore.Stored object : store.list("s/" + stream + "/", "", Integer.MAX_VALUE)) {
+                    Matcher name = SEGMENT.matcher(object.name());
+                    if (name.matches()) {
+                        Position through = new Position(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
+                        newest.merge(stream, through, Position::max);
+                    }
                 }
             }
         }
-        return newest.equals(Position.ZERO) ? "" : EventId.of(newest).toString();
+        return newest;
     }
 }

@@ -21,14 +21,12 @@ final class ClusterStream implements AutoCloseable {
     private final int batchMax;
     private final ProducerWriter writer;
     private final ResumingFollower follower;
-    private final ClusterMarks marks;
     private List<Seen> before = List.of();
 
     /** @param rate events per second */
     ClusterStream(String name, int number, LocalCluster cluster, long seed, int rate) {
         this.name = name;
         this.cluster = cluster;
-        marks = new ClusterMarks(name, cluster.tier());
         Api.Answer created = cluster.api().put(name, SETTINGS);
         if (created.status() != 201) {
             throw new AssertionError(name + ": " + created.status() + " " + created.text());
@@ -59,11 +57,6 @@ final class ClusterStream implements AutoCloseable {
     /** Number of acknowledged events from which on a request is among them that is sent after this call. */
     long ackedNext() {
         return writer.acked() + batchMax + 1;
-    }
-
-    /** Checks that W and S haven't gone back, without asking the node that the fault hits. */
-    void checkMarks(NodeProcess hit, Ledger ledger) {
-        marks.check(cluster.apiBeside(hit), ledger);
     }
 
     /** Compares everything; nobody writes meanwhile. */

@@ -84,6 +84,15 @@ final class LocalCluster implements AutoCloseable {
                 });
     }
 
+    /** Number of idle streams of all nodes. */
+    long idleStreams() {
+        return nodes.stream()
+                .flatMap(node -> node.api().get("/metrics").text().lines())
+                .filter(line -> line.startsWith("tidemark_streams_idle"))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
     /** Any node. */
     Api api() {
         return anyNode.get();

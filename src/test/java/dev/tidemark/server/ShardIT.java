@@ -368,11 +368,13 @@ class ShardIT {
 
         // The check of the cluster's harness agrees, and can fail.
         Ledger ledger = new Ledger();
-        ClusterMarks marks = new ClusterMarks("orders", data.resolve("tier"));
-        marks.check(third.api, ledger);
+        ClusterMarks marks = new ClusterMarks(data.resolve("tier"));
+        marks.checkShown("orders", third.api, ledger);
+        marks.checkSafe(ledger);
         ledger.assertClean();
         Files.move(data.resolve("tier/shard-0"), data.resolve("away"));
-        marks.check(third.api, ledger);
+        marks.checkShown("orders", third.api, ledger);
+        marks.checkSafe(ledger);
         assertEquals(2, ledger.watermarksBack());
     }
 
