@@ -18,44 +18,25 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Format 3 opens whole. The sample has the data directory of a killed server, with blocks in the archive and packs that only Redis has, and
- * its tier and a backup from before those packs. If the file is missing, this build writes it.
+ * its tier and a backup from before those packs.
  */
-class BlockFormatIT {
+class BlockFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/3.tar.gz");
 
     private static final List<String> STREAMS = List.of("plain", "sorted");
 
-    @TempDir
-    Path work;
-
-    private JsonObject recorded;
-
-    @BeforeEach
-    void unpack() throws Exception {
-        if (!Files.exists(SAMPLE)) {
-            record(Files.createDirectories(work.resolve("recording")));
-        }
-        Release.tar("-xzf", SAMPLE, "--no-same-owner", "-C", work);
-        recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
-    }
-
-    private ServerProcess start(String data, Map<String, String> settings) {
-        Map<String, String> all = new HashMap<>(settings);
-        long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + 10;
-        all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
-        return ServerProcess.start(work.resolve(data), all);
+    BlockFormatIT() {
+        super(SAMPLE, Duration.ofSeconds(10));
     }
 
     private static Api.Answer batch(Api api, String stream, int seq) {
@@ -71,7 +52,7 @@ class BlockFormatIT {
 
     @Test
     void aKilledServerGoesOn() throws IOException {
-        try (ServerProcess server = start("data", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess server = startKilled()) {
             JsonObject streams = recorded.getJsonObject("killed");
             NewerFormatContract.SOON.untilAsserted(
                     () -> SamplesIT.assertHas(streams, Release.streams(server.api()), ""));
@@ -90,14 +71,8 @@ class BlockFormatIT {
 
     @Test
     void theTierAndTheBackupOpen() throws IOException {
-        Command.run(List.of(
-                        "restore",
-                        work.resolve("backup").toString(),
-                        "--data",
-                        work.resolve("restored").toString()))
-                .succeeded();
-        try (ServerProcess restored = start("restored", Map.of());
-                ServerProcess filled = start("filled", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess restored = startRestored();
+                ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertHasCopied(server);
                 assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 3\n"));
@@ -108,11 +83,10 @@ class BlockFormatIT {
     /** The command of an older version doesn't say which formats it reads. */
     @Test
     void aClientThatNamesNoFormatGetsSegmentsWithoutBlocks() throws IOException {
-        Map<String, String> settings = Release.withTier(work.resolve("tier"));
         Backup backup = Backup.open(StoreUrl.parse(
                         Files.createDirectories(work.resolve("plain")).toUri().toString())
                 .open());
-        try (ServerProcess server = start("filled", settings)) {
+        try (ServerProcess server = startFilled()) {
             for (String stream : STREAMS) {
                 String record = server.api().get(Api.stream(stream) + "/record").text();
                 StreamId id = RecordText.parse(record).id();
@@ -122,12 +96,7 @@ class BlockFormatIT {
                 assertTrue(backup.add(id, new ByteArrayInputStream(segment)) > 0);
             }
         }
-        Command.run(List.of(
-                        "restore",
-                        work.resolve("plain").toString(),
-                        "--data",
-                        work.resolve("restored").toString()))
-                .succeeded();
+        restore("plain");
         assertFalse(Files.readString(work.resolve("restored/id")).contains("format"));
         try (ServerProcess restored = start("restored", Map.of())) {
             assertHasCopied(restored);
@@ -149,10 +118,11 @@ class BlockFormatIT {
         return Release.streams(api);
     }
 
-    private static void record(Path into) throws Exception {
+    @Override
+    JsonObject record(Path into) throws Exception {
         Map<String, String> settings = Release.withTier(into.resolve("tier"));
         settings.put("TIDEMARK_FOLD_MAX_LAG", "1h");
-        JsonObject recorded = new JsonObject();
+        JsonObject answers = new JsonObject();
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             Api api = server.api();
             api.put("sorted", "{\"stripes\":2,\"acceptance_window\":\"1s\"}");
@@ -162,7 +132,7 @@ class BlockFormatIT {
                 api.fold(stream);
                 batch(api, stream, 1);
             }
-            recorded.put("copied", whenFinal(api, 601));
+            answers.put("copied", whenFinal(api, 601));
             STREAMS.forEach(api::fold);
             Command.against(server.url(), "backup", into.resolve("backup").toString())
                     .succeeded();
@@ -176,30 +146,8 @@ class BlockFormatIT {
                 batch(server.api(), stream, 2);
                 Release.append(server.api(), stream, "1", "Idempotency-Key", "last");
             }
-            recorded.put("killed", whenFinal(server.api(), 902));
+            answers.put("killed", whenFinal(server.api(), 902));
         }
-        Files.writeString(
-                into.resolve("recorded.json"),
-                recorded.put("ended_ms", System.currentTimeMillis()).encode());
-        pack(into, SAMPLE);
-    }
-
-    /** Makes a sample of a server's data directory, its tier, its backup and its recorded answers. */
-    static void pack(Path into, Path sample) throws Exception {
-        Release.tar(
-                "-czSf",
-                sample,
-                "--owner=0",
-                "--group=0",
-                "--numeric-owner",
-                "--exclude=lock",
-                "--exclude=redis.*",
-                "--exclude=redis-server*",
-                "-C",
-                into,
-                "recorded.json",
-                "data",
-                "tier",
-                "backup");
+        return answers;
     }
 }

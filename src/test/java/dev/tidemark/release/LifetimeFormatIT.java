@@ -13,40 +13,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Format 5 opens whole. The sample has the data directory of a killed server, and its tier and a backup from before the last stream. It has
- * finished streams, and lifetimes that are counting. If the file is missing, this build writes it.
+ * finished streams, and lifetimes that are counting.
  */
-class LifetimeFormatIT {
+class LifetimeFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/5.tar.gz");
 
-    @TempDir
-    Path work;
-
-    private JsonObject recorded;
-
-    @BeforeEach
-    void unpack() throws Exception {
-        if (!Files.exists(SAMPLE)) {
-            record(Files.createDirectories(work.resolve("recording")));
-        }
-        Release.tar("-xzf", SAMPLE, "--no-same-owner", "-C", work);
-        recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
-    }
-
-    /** Starts two hours after the recording. */
-    private ServerProcess start(String data, Map<String, String> settings) {
-        Map<String, String> all = new HashMap<>(settings);
-        long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + 7_200;
-        all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
-        return ServerProcess.start(work.resolve(data), all);
+    LifetimeFormatIT() {
+        super(SAMPLE, Duration.ofHours(2));
     }
 
     private void assertGoesOn(ServerProcess server, List<String> finished) {
@@ -66,7 +45,7 @@ class LifetimeFormatIT {
 
     @Test
     void aKilledServerGoesOn() throws IOException {
-        try (ServerProcess server = start("data", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess server = startKilled()) {
             assertGoesOn(server, List.of("done", "last"));
             Command.against(server.url(), "verify").succeeded();
             server.assertCleanLog();
@@ -75,14 +54,8 @@ class LifetimeFormatIT {
 
     @Test
     void theTierAndTheBackupOpen() throws IOException {
-        Command.run(List.of(
-                        "restore",
-                        work.resolve("backup").toString(),
-                        "--data",
-                        work.resolve("restored").toString()))
-                .succeeded();
-        try (ServerProcess restored = start("restored", Map.of());
-                ServerProcess filled = start("filled", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess restored = startRestored();
+                ServerProcess filled = startFilled()) {
             for (ServerProcess server : List.of(restored, filled)) {
                 assertGoesOn(server, List.of("done"));
                 assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 5\n"));
@@ -99,9 +72,10 @@ class LifetimeFormatIT {
         return JsonObject.of("events", page.getValue("events"), "gaps", page.getValue("gaps"), "finished", true);
     }
 
-    private static void record(Path into) throws Exception {
+    @Override
+    JsonObject record(Path into) throws Exception {
         Map<String, String> settings = Release.withTier(into.resolve("tier"));
-        JsonObject recorded = new JsonObject();
+        JsonObject answers = new JsonObject();
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             TidemarkClient client = TidemarkClient.at(server.url());
             client.producer("short").expireAfter(Duration.ofHours(1)).finish("done");
@@ -109,17 +83,14 @@ class LifetimeFormatIT {
                     .finishAfterIdle(Duration.ofHours(1))
                     .expireAfter(Duration.ofDays(1))
                     .append(NewEvent.json("1"));
-            recorded.put("done", finished(server, "done"));
+            answers.put("done", finished(server, "done"));
             Command.against(server.url(), "backup", into.resolve("backup").toString())
                     .succeeded();
             server.terminate();
         }
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
-            recorded.put("last", finished(server, "last"));
+            answers.put("last", finished(server, "last"));
         }
-        Files.writeString(
-                into.resolve("recorded.json"),
-                recorded.put("ended_ms", System.currentTimeMillis()).encode());
-        BlockFormatIT.pack(into, SAMPLE);
+        return answers;
     }
 }

@@ -11,38 +11,34 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Format 2 opens whole. The sample has the Redis and the tier of a killed node with two spread streams, some of whose events are only in Redis.
- * If the file is missing, this build writes it.
  */
-class SpreadFormatIT {
+class SpreadFormatIT extends FormatSample {
     private static final Path SAMPLE = Path.of("src/test/resources/formats/2.tar.gz");
 
-    @TempDir
-    Path work;
+    SpreadFormatIT() {
+        super(SAMPLE, Duration.ofSeconds(10), List.of("redis", "tier"));
+    }
 
-    private ServerProcess start(RedisProcess redis, String data, long clockOffsetMs) throws IOException {
-        Map<String, String> settings = Release.ofNode(work.resolve("tier"), redis.port(), TestJvms.freePort());
-        settings.put("TIDEMARK_TEST_CLOCK_OFFSET", clockOffsetMs / 1_000 + "s");
-        ServerProcess node = ServerProcess.start(work.resolve(data), settings);
+    private static Map<String, String> ofNode(Path folder, RedisProcess redis) throws IOException {
+        return Release.ofNode(folder.resolve("tier"), redis.port(), TestJvms.freePort());
+    }
+
+    private static ServerProcess serving(ServerProcess node) {
         NewerFormatContract.SOON.until(() -> NewerFormatContract.serves(node, 2));
         return node;
     }
 
     @Test
     void spreadStreamsGoOnFromRedisAndTheTier() throws Exception {
-        if (!Files.exists(SAMPLE)) {
-            record();
-        }
-        Release.tar("-xzf", SAMPLE, "--no-same-owner", "-C", work);
-        JsonObject recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
-        long offsetMs = recorded.getLong("ended_ms") - System.currentTimeMillis() + 10_000;
         try (RedisProcess redis = RedisProcess.start(work.resolve("redis"), TestJvms.freePort());
-                ServerProcess node = start(redis, "new", offsetMs)) {
+                ServerProcess node = serving(start("new", ofNode(work, redis)))) {
             JsonObject streams = recorded.getJsonObject("streams");
             SamplesIT.assertHas(streams, Release.streams(node.api()), "");
             SamplesIT.assertCursorsWork(streams, node.api());
@@ -54,10 +50,11 @@ class SpreadFormatIT {
         }
     }
 
-    private void record() throws Exception {
+    @Override
+    JsonObject record(Path into) throws Exception {
         try (RedisProcess redis =
-                        RedisProcess.start(Files.createDirectories(work.resolve("redis")), TestJvms.freePort());
-                ServerProcess node = start(redis, "old", 0)) {
+                        RedisProcess.start(Files.createDirectories(into.resolve("redis")), TestJvms.freePort());
+                ServerProcess node = serving(ServerProcess.start(into.resolve("old"), ofNode(into, redis)))) {
             Api api = node.api();
             api.put("plain", "{\"spread\":2}");
             api.put("sorted", "{\"spread\":2,\"acceptance_window\":\"1s\"}");
@@ -70,21 +67,7 @@ class SpreadFormatIT {
             }
             NewerFormatContract.SOON.until(
                     () -> api.events("/v1/streams/sorted/events?view=sealed").size() == 8);
-            JsonObject recorded =
-                    JsonObject.of("streams", Release.streams(api), "ended_ms", System.currentTimeMillis());
-            Files.writeString(work.resolve("recorded.json"), recorded.encode());
+            return JsonObject.of("streams", Release.streams(api));
         }
-        Files.createDirectories(SAMPLE.getParent());
-        Release.tar(
-                "-czf",
-                SAMPLE,
-                "--owner=0",
-                "--group=0",
-                "--numeric-owner",
-                "-C",
-                work,
-                "recorded.json",
-                "redis",
-                "tier");
     }
 }

@@ -11,44 +11,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Format 6 opens whole, also without {@code archive.young_bytes}. The sample has the data directory of a killed server, and its tier and a
- * backup from before the last stream. Its shared queue has idle streams, a deleted one and one that has moved. If the file is missing, this
- * build writes it.
+ * backup from before the last stream. Its shared queue has idle streams, a deleted one and one that has moved.
  */
-class YoungFormatIT {
+class YoungFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/6.tar.gz");
 
     private static final List<String> COPIED = List.of("idle", "woken", "moved");
 
-    @TempDir
-    Path work;
-
-    private JsonObject recorded;
-
-    @BeforeEach
-    void unpack() throws Exception {
-        if (!Files.exists(SAMPLE)) {
-            record(Files.createDirectories(work.resolve("recording")));
-        }
-        Release.tar("-xzf", SAMPLE, "--no-same-owner", "-C", work);
-        recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));
-    }
-
-    /** Starts an hour after the recording. */
-    private ServerProcess start(String data, Map<String, String> settings) {
-        Map<String, String> all = new HashMap<>(settings);
-        long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + 3_600;
-        all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
-        return ServerProcess.start(work.resolve(data), all);
+    YoungFormatIT() {
+        super(SAMPLE, Duration.ofHours(1));
     }
 
     private void assertGoesOn(Api api, List<String> streams) {
@@ -66,7 +44,7 @@ class YoungFormatIT {
 
     @Test
     void aKilledServerGoesOn() throws IOException {
-        try (ServerProcess server = start("data", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess server = startKilled()) {
             assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 6\n"));
             assertGoesOn(server.api(), List.of("idle", "woken", "moved", "last"));
             Command.against(server.url(), "verify").succeeded();
@@ -76,25 +54,20 @@ class YoungFormatIT {
 
     @Test
     void theTierAndTheBackupOpen() throws IOException {
-        Command.run(List.of(
-                        "restore",
-                        work.resolve("backup").toString(),
-                        "--data",
-                        work.resolve("restored").toString()))
-                .succeeded();
-        try (ServerProcess restored = start("restored", Map.of());
-                ServerProcess filled = start("filled", Release.withTier(work.resolve("tier")))) {
+        try (ServerProcess restored = startRestored();
+                ServerProcess filled = startFilled()) {
             assertGoesOn(restored.api(), COPIED);
             assertGoesOn(filled.api(), COPIED);
         }
     }
 
-    private static void record(Path into) throws Exception {
+    @Override
+    JsonObject record(Path into) throws Exception {
         Map<String, String> settings = Release.withTier(into.resolve("tier"));
         settings.put("TIDEMARK_ARCHIVE_YOUNG_BYTES", "8KiB");
         settings.put("TIDEMARK_MEMORY_IDLE_AFTER", "1s");
         settings.put("TIDEMARK_FOLD_MAX_LAG", "1s");
-        JsonObject recorded = new JsonObject();
+        JsonObject answers = new JsonObject();
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             Api api = server.api();
             for (String stream : List.of("idle", "woken", "moved", "deleted")) {
@@ -109,7 +82,7 @@ class YoungFormatIT {
                 assertEquals(201, api.append("moved", List.of("" + fold)).status());
                 assertEquals(200, api.fold("moved").status());
             }
-            COPIED.forEach(stream -> recorded.put(stream, events(api, stream)));
+            COPIED.forEach(stream -> answers.put(stream, events(api, stream)));
             Command.against(server.url(), "backup", into.resolve("backup").toString())
                     .succeeded();
             server.terminate();
@@ -117,11 +90,8 @@ class YoungFormatIT {
         settings.put("TIDEMARK_FOLD_MAX_LAG", "30m");
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             assertEquals(201, server.api().append("last", List.of("1")).status());
-            recorded.put("last", events(server.api(), "last"));
+            answers.put("last", events(server.api(), "last"));
         }
-        Files.writeString(
-                into.resolve("recorded.json"),
-                recorded.put("ended_ms", System.currentTimeMillis()).encode());
-        BlockFormatIT.pack(into, SAMPLE);
+        return answers;
     }
 }

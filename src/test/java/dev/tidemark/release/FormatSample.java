@@ -1,0 +1,102 @@
+package dev.tidemark.release;
+
+import dev.tidemark.server.Command;
+import dev.tidemark.server.ServerProcess;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The setup of the tests that open a sample of a format. Each test gets the sample unpacked in {@link #work}, with the answers that were
+ * recorded. If the sample's file is missing, this build writes it.
+ */
+abstract class FormatSample {
+    private static final String RECORDED = "recorded.json";
+
+    private final Path sample;
+    private final Duration later;
+    private final List<String> folders;
+
+    @TempDir
+    Path work;
+
+    JsonObject recorded;
+
+    /** A sample with a single server's data directory, its tier and its backup. */
+    FormatSample(Path sample, Duration later) {
+        this(sample, later, List.of("data", "tier", "backup"));
+    }
+
+    /** @param later time from the end of the recording to the clocks of the servers that tests start */
+    FormatSample(Path sample, Duration later, List<String> folders) {
+        this.sample = sample;
+        this.later = later;
+        this.folders = folders;
+    }
+
+    /** Writes the sample's folders into a directory, and gives the answers that the tests compare with. */
+    abstract JsonObject record(Path into) throws Exception;
+
+    @BeforeEach
+    void unpack() throws Exception {
+        if (!Files.exists(sample)) {
+            pack(Files.createDirectories(work.resolve("recording")));
+        }
+        Release.tar("-xzf", sample, "--no-same-owner", "-C", work);
+        recorded = new JsonObject(Files.readString(work.resolve(RECORDED)));
+    }
+
+    private void pack(Path into) throws Exception {
+        JsonObject answers = record(into);
+        Files.writeString(
+                into.resolve(RECORDED),
+                answers.put("ended_ms", System.currentTimeMillis()).encode());
+        Files.createDirectories(sample.getParent());
+        List<Object> words = new ArrayList<>(List.of("-czSf", sample, "--owner=0", "--group=0", "--numeric-owner"));
+        words.addAll(List.of("--exclude=lock", "--exclude=redis.*", "--exclude=redis-server*", "-C", into, RECORDED));
+        words.addAll(folders);
+        Release.tar(words.toArray());
+    }
+
+    /** Starts a server on a folder of {@link #work}. */
+    ServerProcess start(String data, Map<String, String> settings) {
+        Map<String, String> all = new HashMap<>(settings);
+        long seconds = (recorded.getLong("ended_ms") - System.currentTimeMillis()) / 1_000 + later.toSeconds();
+        all.put("TIDEMARK_TEST_CLOCK_OFFSET", seconds + "s");
+        return ServerProcess.start(work.resolve(data), all);
+    }
+
+    /** Starts the server that was killed. */
+    ServerProcess startKilled() throws IOException {
+        return start("data", Release.withTier(work.resolve("tier")));
+    }
+
+    /** Starts a server on an empty disk, which it fills from the tier. */
+    ServerProcess startFilled() throws IOException {
+        return start("filled", Release.withTier(work.resolve("tier")));
+    }
+
+    /** Restores the sample's backup, and starts a server there. */
+    ServerProcess startRestored() {
+        restore("backup");
+        return start("restored", Map.of());
+    }
+
+    /** Restores a backup in {@link #work} into the folder {@code restored}. */
+    void restore(String backup) {
+        Command.run(List.of(
+                        "restore",
+                        work.resolve(backup).toString(),
+                        "--data",
+                        work.resolve("restored").toString()))
+                .succeeded();
+    }
+}
