@@ -130,6 +130,7 @@ public final class Server {
                         : "open to {} ({}) who has a token",
                 configuration.isLocal() ? "everyone on this machine" : "everyone who reaches the address",
                 configuration.get(ConfigurationKey.HTTP_HOST));
+        configuration.hiddenRules().forEach(warning -> LOG.warn("{}", warning));
     }
 
     /** Makes event loops. */

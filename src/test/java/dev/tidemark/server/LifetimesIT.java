@@ -30,7 +30,8 @@ class LifetimesIT {
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of(
-            "TIDEMARK_STREAMS_RULES", "prefix=kept/;expire_after=none,prefix=k;finish_after_idle=1h;expire_after=1d"));
+            "TIDEMARK_STREAMS_RULES",
+            "prefix=kept/;expire_after=none,prefix=k;finish_after_idle=1h;expire_after=1d,prefix=kz;expire_after=1s"));
 
     private static Api api() {
         return SERVER.sharedApi();
@@ -60,6 +61,15 @@ class LifetimesIT {
         return follower.messages().stream()
                 .map(message -> message.getString("type"))
                 .toList();
+    }
+
+    @Test
+    void theStartWarnsOfARuleThatAnEarlierOneHides() {
+        List<String> warnings = SERVER.process().log().stream()
+                .filter(line -> line.contains("streams.rules"))
+                .toList();
+        assertEquals(1, warnings.size(), warnings::toString);
+        assertTrue(warnings.get(0).matches(".* WARN .*the rule for 'kz' has no effect.*"), warnings::toString);
     }
 
     @Test

@@ -1,12 +1,14 @@
 package dev.tidemark.server.config;
 
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.livelog.redis.RedisAddress;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -182,6 +184,23 @@ public record Configuration(
     @SuppressWarnings("unchecked") // the loader puts what the key has parsed
     public <T> T get(ConfigurationKey<T> key) {
         return (T) Objects.requireNonNull(values.get(key), key.name());
+    }
+
+    /** A warning for each rule of {@code streams.rules} that never counts, because an earlier one matches all its names. */
+    public List<String> hiddenRules() {
+        List<StreamRule> rules = get(ConfigurationKey.STREAMS_RULES);
+        List<String> warnings = new ArrayList<>();
+        for (int i = 0; i < rules.size(); i++) {
+            String prefix = rules.get(i).prefix();
+            rules.subList(0, i).stream()
+                    .map(StreamRule::prefix)
+                    .filter(prefix::startsWith)
+                    .findFirst()
+                    .ifPresent(earlier -> warnings.add("streams.rules: the rule for '" + prefix
+                            + "' has no effect, because the earlier one for '" + earlier + "' matches first; "
+                            + (earlier.equals(prefix) ? "keep one of the two" : "put the longer prefix first")));
+        }
+        return warnings;
     }
 
     /** True if only this machine reaches the server. */

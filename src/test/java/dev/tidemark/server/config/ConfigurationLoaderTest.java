@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +50,27 @@ class ConfigurationLoaderTest {
         String message = String.valueOf(refused.getMessage());
         assertFalse(message.contains("\n"), message);
         return message;
+    }
+
+    @Test
+    void aRuleThatAnEarlierOneHidesIsNamed() {
+        assertEquals(List.of(), hiddenRules());
+        assertEquals(List.of(), hiddenRules("runs/long/", "runs/", "run-", ""));
+        assertEquals(
+                List.of(
+                        "streams.rules: the rule for 'runs/long/' has no effect, because the earlier one for 'runs/' matches"
+                                + " first; put the longer prefix first",
+                        "streams.rules: the rule for 'jobs/' has no effect, because the earlier one for 'jobs/' matches"
+                                + " first; keep one of the two"),
+                hiddenRules("runs/", "jobs/", "runs/long/", "jobs/"));
+        assertEquals(2, hiddenRules("", "a", "ab").size());
+    }
+
+    private List<String> hiddenRules(String... prefixes) {
+        List<String> rules = Stream.of(prefixes)
+                .map(prefix -> "{ prefix: \"" + prefix + "\", expire_after: 1h }")
+                .toList();
+        return loadYaml("streams:", "  rules: " + rules).hiddenRules();
     }
 
     @Test
