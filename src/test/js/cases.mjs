@@ -87,6 +87,33 @@ export async function optionsThatFetchRefusesFailAtOnce({ append, tail }, stream
   }
 }
 
+export async function misspeltOptionsAreNamed({ append, appendAll, finish, follow, tail }, stream, { direct }) {
+  const misspelt = { ...direct, expire_after: '1h' };
+  for (const failure of [await failureOf(appendAll(stream, [1], misspelt)), await failureOf(finish(stream, 'done', misspelt))]) {
+    same([failure.name, failure.stored, /no option 'expire_after'; allowed are .*expireAfter/.test(failure.message)], ['TypeError', 'no', true]);
+  }
+  same((await failureOf(tail(stream, 1, direct))).status, 404);
+
+  const warnings = [];
+  const { warn } = console;
+  console.warn = warning => warnings.push(warning.split(';')[0]);
+  try {
+    await append(stream, 1, misspelt);
+    await append(stream, 2, { ...misspelt, finnish: 'done' });
+    await append(stream, 3, { ...direct, deadlineMs: 9_000, keepalive: false, finish: 'done', finishAfterIdle: '1h', expireAfter: '1h' });
+    const got = [];
+    await watch(follow, stream, event => got.push(event.data), { ...direct, after: 'earliest', onFinished: () => {} }).reaches('ended');
+    same(got, [1, 2, 3]);
+  } finally {
+    console.warn = warn;
+  }
+  same(warnings, [
+    "append() ignores an option: there is no option 'expire_after'",
+    "append() ignores an option: there is no option 'finnish'",
+    "follow() ignores an option: there is no option 'onFinished'",
+  ]);
+}
+
 export async function waitBeginsWithTheFirstEvent({ appendAll, follow }, stream, { direct }) {
   same((await watch(follow, stream, () => {}, direct).reaches('ended')).status, 404);
   const got = [[], []];

@@ -39,6 +39,9 @@ const STUCK_MS = 2_000;
 const PROBLEM = 'urn:tidemark:problem:';
 const NO_CONNECTION = `${PROBLEM}too_many_event_streams`;
 const FINISHED = `${PROBLEM}finished`;
+const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
+  'onState'];
+const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter'];
 const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
 
 /**
@@ -68,6 +71,7 @@ const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
  * @returns {{cursor: string | undefined, close: () => void}} `cursor` is the place to resume from, as `after`, on another day
  */
 export function follow(stream, onEvent, options = {}) {
+  warnOfUnknown('follow', options, FOLLOW_OPTIONS);
   const { tail, filter, url, token, view, transport, awaitHandler, wait } = options;
   const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
   const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
@@ -217,11 +221,12 @@ export function follow(stream, onEvent, options = {}) {
  * @returns {Promise<object>} the server's answer, with the `cursor` after the event
  */
 export function append(stream, value, options = {}) {
+  warnOfUnknown('append', options, APPEND_OPTIONS);
   return store(stream, 'application/json', () => JSON.stringify(value), options);
 }
 
 /**
- * Appends events next to each other, all or none. Tries again and fails as `append` does.
+ * Appends events next to each other, all or none. Tries again and fails as `append` does, and refuses an unknown option.
  *
  * @param {string} stream
  * @param {Iterable<unknown>} values 1 to 10,000 JSON values, together at most 16 MiB (the server's defaults)
@@ -229,12 +234,14 @@ export function append(stream, value, options = {}) {
  * @returns {Promise<object>} the server's answer, with `count` and the `cursor` after the last event
  */
 export function appendAll(stream, values, options = {}) {
+  const [unknown] = unknownIn(options, APPEND_OPTIONS);
+  if (unknown) return Promise.reject(unusable(unknown));
   return store(stream, 'application/x-ndjson', () => linesOf(values, options.finish !== undefined), options);
 }
 
 /**
  * Finishes a stream for good: it takes no more events, and its followers and workers end. A stream that is finished already keeps its
- * reason. Tries again and fails as `append` does.
+ * reason. Tries again and fails as `appendAll` does.
  *
  * @param {string} stream
  * @param {string} [reason] any text of up to 200 bytes
@@ -300,8 +307,8 @@ export class Rejection extends Error {}
  */
 export function consume(stream, name, onEvent, options = {}) {
   const known = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState'];
-  const unknown = Object.keys(options).find(option => !known.includes(option));
-  if (unknown) throw unusable(`there is no option '${unknown}'; allowed are ${known.join(', ')}. 'after' and 'filter' belong into 'settings'`);
+  const [unknown] = unknownIn(options, known);
+  if (unknown) throw unusable(`${unknown}. 'after' and 'filter' belong into 'settings'`);
   let warned = false;
   const { url, token, max = 1, consumer = `worker-${Math.random().toString(36).slice(2)}` } = options;
   const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
@@ -768,6 +775,33 @@ function tell(callback, ...what) {
  */
 function unusable(message) {
   return Object.assign(new TypeError(message), { retryable: false, stored: 'no' });
+}
+
+/**
+ * @param {object} options
+ * @param {string[]} known
+ * @returns {string[]} a message for each option that isn't known
+ */
+function unknownIn(options, known) {
+  const unknown = Object.keys(options ?? {}).filter(option => !known.includes(option));
+  return unknown.map(option => `there is no option '${option}'; allowed are ${known.join(', ')}`);
+}
+
+/** The warnings of unknown options that were written. */
+const warned = new Set();
+
+/**
+ * Warns once of each unknown option. `follow` and `append` don't refuse one, because working programs pass them objects with other fields.
+ *
+ * @param {string} call name of the function
+ * @param {object} options
+ * @param {string[]} known
+ */
+function warnOfUnknown(call, options, known) {
+  for (const warning of unknownIn(options, known).map(unknown => `${call}() ignores an option: ${unknown}`)) {
+    if (!warned.has(warning)) console.warn(warning);
+    warned.add(warning);
+  }
 }
 
 /**

@@ -38,6 +38,7 @@ class JavaScriptIT {
             "retriesStoreOnce",
             "aFailureSaysWhetherEventsMayBeStored",
             "optionsThatFetchRefusesFailAtOnce",
+            "misspeltOptionsAreNamed",
             "waitBeginsWithTheFirstEvent",
             "followersWaitAndEndWithTheFinish",
             "waitAlsoWorksWithAServerThatCannotWait",
