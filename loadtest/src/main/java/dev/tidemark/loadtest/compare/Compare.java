@@ -76,6 +76,8 @@ public final class Compare {
             case "filters" -> finish(new FilterRun(options).run("## Filters\n\n" + head));
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
+            case "many-cluster" ->
+                finish(new ManyClusterRun(options).run("## Very many streams and the tier\n\n" + head));
             default -> {
                 compare();
                 System.out.println("\n" + text.tables() + "\n" + new RatiosText(figures).lines());

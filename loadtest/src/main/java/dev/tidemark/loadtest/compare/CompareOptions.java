@@ -131,6 +131,8 @@ record CompareOptions(
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones, and streams that come and go for --sustained 300 seconds; --seconds is 2, --payloads flights
+              --many-cluster         young streams: the pause after the kill of a node with 100 and with --streams 100000, with and without
+                                     the tier, and the requests to S3 of a tenth as many slow streams in --sustained 120 seconds, beside --old
               --growth               cost by number of streams (--stream-counts 1,100,10000), size of the archive (up to --events) and number of subscribers
             """.formatted(Job.words(), String.join(",", PEERS));
 
@@ -148,6 +150,9 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--many")) {
             values.putAll(Map.of("seconds", "2", "streams", "1000000", "payloads", "flights"));
+        }
+        if (List.of(arguments).contains("--many-cluster")) {
+            values.putAll(Map.of("streams", "100000", "sustained", "120", "payloads", "flights"));
         }
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences

@@ -23,7 +23,8 @@ record ResultsFile(Path file) {
             "cluster",
             "filters",
             "groups",
-            "many");
+            "many",
+            "many-cluster");
 
     private static final String HEAD = """
             # Results

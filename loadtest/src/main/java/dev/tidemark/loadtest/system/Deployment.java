@@ -5,7 +5,6 @@ import dev.tidemark.loadtest.Throughput;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Three servers on a Redis Cluster, with a directory as object storage: single ones, or the nodes of a cluster. All settings that cost
+ * Three servers on a Redis Cluster, with a directory as object storage unless their start names a tier: single ones, or the nodes of a cluster. All settings that cost
  * something are the same for both. Any thread.
  */
 public final class Deployment implements AutoCloseable {
@@ -32,12 +31,16 @@ public final class Deployment implements AutoCloseable {
     private static final long POLL_MS = 200;
     private static final int NAMES_MAX = 200;
     private static final Pattern MEMBER_OWNER = Pattern.compile("\"owner\":\"[^\"]*:(\\d+)\"");
+    private static final Pattern IDLE_OF_SHARD = Pattern.compile("(?m)^tidemark_streams_idle\\S* (\\S+)$");
 
     private final RedisCluster redis;
     private final List<Tidemark> servers = new CopyOnWriteArrayList<>();
 
-    /** Each node's port for other nodes, by its port for clients. */
-    private final Map<Integer, Integer> nodePorts = new ConcurrentHashMap<>();
+    /** By their ports for clients. */
+    private final Map<Integer, Node> nodes = new ConcurrentHashMap<>();
+
+    /** @param port for other nodes */
+    private record Node(Tidemark.Start start, int port) {}
 
     private Deployment(RedisCluster redis) {
         this.redis = redis;
@@ -68,15 +71,19 @@ public final class Deployment implements AutoCloseable {
                         UUID.randomUUID().toString()));
         return cluster.started(number -> {
             int nodePort = ServerProcess.freePort();
-            Tidemark node = Tidemark.start(common.with(Map.of(
-                    "TIDEMARK_CLUSTER_NODE", "node-" + number, "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + nodePort)));
-            cluster.servers.add(node);
-            cluster.nodePorts.put(node.port(), nodePort);
+            Tidemark.Start own = common.with(Map.of(
+                    "TIDEMARK_CLUSTER_NODE", "node-" + number, "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + nodePort));
+            cluster.add(Tidemark.start(own), new Node(own, nodePort));
         });
     }
 
+    private void add(Tidemark server, Node node) {
+        servers.add(server);
+        nodes.put(server.port(), node);
+    }
+
     private Tidemark.Start withStores(Tidemark.Start start, String prefix) throws IOException {
-        Path tier = ServerProcess.newDirectory(start.parent(), "tier");
+        String tier = start.environment().get("TIDEMARK_TIER_URL");
         return start.with(Map.of(
                 "TIDEMARK_REDIS_URL",
                 redis.url(),
@@ -85,7 +92,11 @@ public final class Deployment implements AutoCloseable {
                 "TIDEMARK_REDIS_REPLICAS",
                 "1",
                 "TIDEMARK_TIER_URL",
-                tier.toUri().toString(),
+                tier != null
+                        ? tier
+                        : ServerProcess.newDirectory(start.parent(), "tier")
+                                .toUri()
+                                .toString(),
                 "TIDEMARK_TIER_REQUIRED",
                 "true"));
     }
@@ -93,7 +104,7 @@ public final class Deployment implements AutoCloseable {
     private Deployment started(Throughput.Task<Integer> startOne) throws IOException, InterruptedException {
         try {
             Throughput.onThreads(IntStream.range(0, SERVERS).boxed().toList(), startOne);
-            for (int port : nodePorts.keySet()) {
+            for (int port : nodes.keySet()) {
                 awaitShards(port);
             }
             return this;
@@ -206,14 +217,38 @@ public final class Deployment implements AutoCloseable {
         return payloads;
     }
 
+    /** Number of idle streams of all nodes. */
+    public long idleStreams() throws IOException {
+        long idle = 0;
+        for (int port : ports()) {
+            idle += IDLE_OF_SHARD
+                    .matcher(get(port, "/metrics").text())
+                    .results()
+                    .mapToLong(line -> (long) Double.parseDouble(line.group(1)))
+                    .sum();
+        }
+        return idle;
+    }
+
     /** Counts the connections that one node has opened to another. Both are named by their ports for clients. */
     public long connections(int fromPort, int toPort) throws IOException {
-        return ProcessFigures.connections(server(fromPort).pid(), Objects.requireNonNull(nodePorts.get(toPort)));
+        return ProcessFigures.connections(server(fromPort).pid(), Objects.requireNonNull(nodes.get(toPort)).port);
     }
 
     /** Ends a server with SIGKILL. */
     public void kill(int port) {
         ProcessHandle.of(server(port).pid()).ifPresent(ProcessHandle::destroyForcibly);
+    }
+
+    /** Starts a killed node again on its data, and waits for its share of the shards. It gets a new port, the last of {@link #ports}. */
+    public void restart(int port) throws IOException, InterruptedException {
+        Tidemark killed = server(port);
+        Node node = Objects.requireNonNull(nodes.remove(port));
+        servers.remove(killed);
+        add(killed.restart(node.start), node);
+        for (int each : ports()) {
+            awaitShards(each);
+        }
     }
 
     private Tidemark server(int port) {

@@ -9,6 +9,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -218,6 +219,11 @@ public final class Tidemark implements AutoCloseable {
     /** Stops it in order. Its directory stays until this JVM ends. */
     public void stop() {
         process.closeAndKeepDirectory();
+    }
+
+    /** Stops it in order, which may take longer than {@link #stop} waits. */
+    public void terminate(Duration max) throws IOException, InterruptedException {
+        process.terminate(max);
     }
 
     /** Stops it and starts it again on the same data. */
