@@ -73,6 +73,11 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
+            public boolean isReplaced(int shard) {
+                return host.isReplaced(shard);
+            }
+
+            @Override
             public String trouble() {
                 return host.trouble();
             }

@@ -38,7 +38,17 @@ public final class HostedShard {
 
     /** Does all of the start that others don't see. Neither start nor stop may begin before this has ended. */
     public Future<Void> prepare() {
-        return lock().compose(takeOver::prepare);
+        return lock().compose(data -> takeOver.prepare(data, false));
+    }
+
+    /** The same, to replace an interim owner on this node. */
+    Future<Void> prepareAfterInterim() {
+        return lock().compose(data -> takeOver.prepare(data, true));
+    }
+
+    /** See {@link TakeOver#claimTier}. */
+    Future<?> claimTier() {
+        return takeOver.claimTier();
     }
 
     /** See {@link ShardHost#start}. */

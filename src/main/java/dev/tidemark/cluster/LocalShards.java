@@ -11,6 +11,7 @@ import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.InterimParts;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.spread.LocalMembers;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,8 @@ public final class LocalShards implements ShardHost {
 
     /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
     private static final long PREPARED_MS = 60_000;
+
+    private static final long FETCH_AGAIN_MS = 1_000;
 
     /** The things that the process decides for its shards. */
     public interface Settings {
@@ -68,6 +72,9 @@ public final class LocalShards implements ShardHost {
 
     /** The newest server of each shard, from its preparation to its stop. */
     private final Map<Integer, Deployed> shards = new ConcurrentHashMap<>();
+
+    /** The servers that are prepared to replace interim ones. */
+    private final Map<Integer, Deployed> successors = new ConcurrentHashMap<>();
 
     /** The servers that take requests. Any thread reads. */
     private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
@@ -116,6 +123,9 @@ public final class LocalShards implements ShardHost {
 
         /** True if the last flush reached the tier. */
         private volatile boolean flushed;
+
+        /** See {@link ShardHost#isReplaced}. */
+        private volatile boolean isReplaced;
 
         Deployed(ShardOptions options, long epoch) {
             this.epoch = epoch;
@@ -181,6 +191,14 @@ public final class LocalShards implements ShardHost {
             discard(number, known);
         }
 
+        Deployed successor = successors.remove(number);
+        if (successor != null && successor.epoch == epoch) {
+            shards.put(number, successor);
+            return successor;
+        }
+        if (successor != null) {
+            throwAway(number, successor);
+        }
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
         Future<Void> idle = stops.getOrDefault(number, fresh.prepared);
         // An earlier process may have had the same epoch, if Redis has lost the table since.
@@ -217,8 +235,61 @@ public final class LocalShards implements ShardHost {
 
     /** Closes and removes the files of a server that was prepared, but never started. */
     private void discard(int number, Deployed shard) {
-        ended(number, shard.prepared.transform(ended -> shard.server.stop()).compose(stopped -> remove(shard.data)));
+        throwAway(number, shard);
         shards.remove(number);
+    }
+
+    private void throwAway(int number, Deployed shard) {
+        Future<Void> before = stops.getOrDefault(number, Future.succeededFuture());
+        ended(
+                number,
+                shard.prepared
+                        .transform(ended -> shard.server.stop())
+                        .compose(stopped -> remove(shard.data))
+                        .eventually(() -> before));
+    }
+
+    /** Fetches the archives for the server that replaces an interim one. Tries again as long as that serves. */
+    private void prepareSuccessor(int number, Deployed shard) {
+        InterimParts interim = shard.server.shard().interim;
+        if (interim == null || !shard.equals(shards.get(number))) {
+            return;
+        }
+        shard.server
+                .claimTier()
+                .compose(claimed -> {
+                    interim.tierFails("");
+                    return shard.equals(shards.get(number))
+                            ? prepareAfter(number, shard.epoch)
+                            : Future.failedFuture("the shard has left");
+                })
+                .onComplete(prepared -> shard.isReplaced = true, failure -> {
+                    LOG.debug("the archives of shard {} are fetched later", number, failure);
+                    interim.tierFails(String.valueOf(failure.getMessage()));
+                    vertx.setTimer(FETCH_AGAIN_MS, timer -> prepareSuccessor(number, shard));
+                });
+    }
+
+    private Future<Void> prepareAfter(int number, long epoch) {
+        Deployed next = successors.computeIfAbsent(number, none -> {
+            Deployed fresh = new Deployed(settings.options(number, epoch + 1), epoch + 1);
+            fresh.prepared = remove(fresh.data);
+            return fresh;
+        });
+        next.prepared = next.prepared.transform(ended -> next.server.prepareAfterInterim());
+        return next.prepared;
+    }
+
+    @Override
+    public boolean isReplaced(int number) {
+        return Objects.requireNonNull(shards.get(number)).isReplaced;
+    }
+
+    /** Throws a successor away that hasn't been started. */
+    private void dropSuccessor(int number, @Nullable Deployed successor) {
+        if (successor != null && successors.remove(number, successor)) {
+            throwAway(number, successor);
+        }
     }
 
     private void ended(int number, Future<Void> end) {
@@ -239,12 +310,15 @@ public final class LocalShards implements ShardHost {
                 .andThen((ready, failure) -> {
                     if (failure == null) {
                         serve(number, shard.server);
-                        removeOthers(shard.data);
+                        removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
-                                "shard {} is here, epoch {}, after {} ms",
+                                "shard {} is here, epoch {}, after {} ms{}",
                                 number,
                                 epoch,
-                                (clock.monotonicNs() - beganNs) / 1_000_000);
+                                (clock.monotonicNs() - beganNs) / 1_000_000,
+                                shard.server.shard().interim == null
+                                        ? ""
+                                        : "; Redis alone serves until the archives are fetched");
                     }
                 })
                 .recover(failure -> stop(number, false)
@@ -314,8 +388,10 @@ public final class LocalShards implements ShardHost {
     }
 
     private boolean isUsed(int number, Path directory) {
-        Deployed shard = shards.get(number);
-        return (shard != null && shard.data.getFileName().equals(directory.getFileName()))
+        return Stream.of(successors, shards)
+                        .map(servers -> servers.get(number))
+                        .anyMatch(shard ->
+                                shard != null && shard.data.getFileName().equals(directory.getFileName()))
                 || !stops.getOrDefault(number, Future.succeededFuture()).isComplete();
     }
 
@@ -341,6 +417,14 @@ public final class LocalShards implements ShardHost {
                 stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
                         .compose(ended ->
                                 handedOver && released.succeeded() ? remove(shard.data) : Future.succeededFuture()));
+        Deployed successor = successors.get(number);
+        if (successor != null && shard.isReplaced) {
+            // The successor removes the directories of all others.
+            successor.prepared = successor.prepared.eventually(() -> stopped);
+            vertx.setTimer(PREPARED_MS, timer -> dropSuccessor(number, successor));
+        } else {
+            dropSuccessor(number, successor);
+        }
         return inOrder ? released : stopped;
     }
 
@@ -354,8 +438,8 @@ public final class LocalShards implements ShardHost {
     }
 
     /** Removes the data directories that this node had for a shard under other epochs. */
-    private void removeOthers(Path data) {
-        vertx.executeBlocking(
+    private Future<?> removeOthers(Path data) {
+        return vertx.executeBlocking(
                         () -> {
                             for (Path directory : Disk.entries(Disk.directoryOf(data))) {
                                 if (!directory.getFileName().equals(data.getFileName())) {
@@ -370,6 +454,7 @@ public final class LocalShards implements ShardHost {
 
     /** Throws preparations away, and completes once everything that was stopped has ended. */
     public Future<?> close() {
+        successors.forEach(this::dropSuccessor);
         shards.forEach((number, shard) -> {
             if (!shard.started && shard.prepared.isComplete()) {
                 discard(number, shard);

@@ -280,7 +280,7 @@ public final class Node implements ShardMap {
         return owners.of(shard).node().equals(id);
     }
 
-    /** Stops the servers of shards that another node has by now, or had in between, and servers that are fenced. */
+    /** Stops the servers of shards that another node has by now, or had in between, servers that are fenced, and interim ones that are replaced. */
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
@@ -289,6 +289,9 @@ public final class Node implements ShardMap {
             } else if (hosted.isFenced(shard)) {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, false, Future::succeededFuture);
+            } else if (host.isReplaced(shard) && !leaving && hosted.isCalm()) {
+                // One at a time, because starts wait for each other.
+                hosted.stop(shard, true, Future::succeededFuture);
             }
         });
     }

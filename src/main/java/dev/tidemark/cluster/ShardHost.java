@@ -26,6 +26,9 @@ public interface ShardHost {
     /** True if the server of a served shard has lost Redis or the tier to another server for good. Asked at every heartbeat. */
     boolean isFenced(int shard);
 
+    /** True if a served shard has an interim server, and the one for the next epoch is prepared here. Asked at every heartbeat. */
+    boolean isReplaced(int shard);
+
     /** The reason why servers can't work well here, such as a full disk; empty if there is none. Asked at every heartbeat. */
     String trouble();
 

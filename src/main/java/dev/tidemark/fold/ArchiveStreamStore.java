@@ -145,7 +145,8 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                 });
     }
 
-    static Throwable asProblem(Throwable failure) {
+    /** A failed creation of keys, as the client gets it. */
+    public static Throwable asProblem(Throwable failure) {
         // Another server may have the prefix by now: then the client's next attempt reaches that one.
         boolean retryable = failure instanceof LiveLogException refused
                 && (refused.kind().retryable() || refused.kind() == LiveLogException.Kind.REFUSED);

@@ -2,7 +2,9 @@ package dev.tidemark.fold;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
@@ -105,6 +107,12 @@ final class ArchivedStripes {
                 Position.min(after, watermark),
                 newest.untold(),
                 archive.provenThrough());
+    }
+
+    /** Null if the archive has no event. */
+    static @Nullable Event newest(ArchiveReader archive) {
+        Chunk last = archive.readReverse(Position.MAX, Position.ZERO, 1, 1).events();
+        return last.count() == 0 ? null : last.event(last.count() - 1);
     }
 
     /** A position below the events that were unfolded when W last stood below {@code start}. It lies a window before that W. */

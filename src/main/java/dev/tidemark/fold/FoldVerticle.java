@@ -1,10 +1,11 @@
 package dev.tidemark.fold;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredRequest;
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -25,6 +26,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,12 +115,18 @@ final class FoldVerticle extends VerticleBase {
     }
 
     Future<@Nullable Event> newest(LiveStream stream) {
+        return onFold(promise ->
+                promise.complete(ArchivedStripes.newest(ports.archives().apply(stream.id()))));
+    }
+
+    /** Doesn't wait for a cycle, because that may be waiting for the stream to wake. */
+    Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
         return onFold(promise -> {
-            Chunk last = ports.archives()
-                    .apply(stream.id())
-                    .readReverse(Position.MAX, Position.ZERO, 1, 1)
-                    .events();
-            promise.complete(last.count() == 0 ? null : last.event(last.count() - 1));
+            ArchiveAppender archive = ports.archives().apply(stream.id());
+            StreamFold fold = folds.get(stream.id());
+            ProducerCheckpoints producers =
+                    fold == null ? new ProducerCheckpoints(archive, stream.stripes()) : fold.producers;
+            promise.complete(StreamEnd.of(stream, archive, withTier.apply(archive), producers));
         });
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
@@ -16,6 +17,7 @@ import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +68,11 @@ public final class FoldWorkers implements Folds, ArchivedState {
     /** Copies the seam of a stream to Redis again, because its safe mark has moved. */
     public void copySeam(LiveStream stream) {
         of(stream.id()).copySeam(stream);
+    }
+
+    /** @param withTier adds the tier's part to the stream's archive */
+    public Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
+        return of(stream.id()).endOf(stream, withTier);
     }
 
     /** The worker that handles a stream. */

@@ -14,6 +14,7 @@ import dev.tidemark.event.id.StripeId;
  *   tidemark:owner                                    string  id of the data directory that owns the prefix
  *   tidemark:streams                                  hash    stream name -> description (a copy)
  *   tidemark:deleted                                  hash    generation -> tombstone, only in a shard
+ *   tidemark:ends                                     hash    stream name -> where its archive ends, only in a shard
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:live    stream  the live log of a stripe
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:quarantine  stream  what others put into the live log
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:live:&lt;time>:quarantine  stream  what stood in the place of the live log
@@ -60,6 +61,11 @@ public record LiveLogKeys(String prefix) {
     /** Key of a shard's deleted streams of which something may be left. */
     public String deleted() {
         return prefix + ":deleted";
+    }
+
+    /** Key of the ends of a shard's streams. */
+    public String ends() {
+        return prefix + ":ends";
     }
 
     /** Key of the nodes of a cluster. */

@@ -14,6 +14,7 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.interim.EndNotes;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -46,6 +47,7 @@ final class BackgroundWork implements Orphans.Ports {
     private static final long AUDIT_BEAT_MS = 500;
     private static final long TIER_BEAT_MS = 1_000;
     private static final long QUEUE_BEAT_MS = 500;
+    private static final long VOUCH_MS = 5_000;
     private static final long SURVEY_MS = 10_000;
     /** Number of archives that are looked at before a pause. */
     private static final int SURVEYED_AT_ONCE = 64;
@@ -136,6 +138,21 @@ final class BackgroundWork implements Orphans.Ports {
                     .onFailure(failure ->
                             LOG.error("the removal of {} isn't finished: {}", deleted.id(), failure.getMessage()));
         }
+    }
+
+    /** Begins to see to it that the next owner finds the ends of all streams. */
+    void keep(EndNotes ends) {
+        every(TIER_BEAT_MS, "the ends of streams can't be written", () -> {
+            ends.writeDue();
+            return Future.succeededFuture();
+        });
+        every(
+                VOUCH_MS,
+                "the ends of streams can't be written",
+                () -> ends.vouch().otherwise(failure -> {
+                    LOG.debug("the next owner may need the tier: {}", failure.getMessage());
+                    return null;
+                }));
     }
 
     /** Begins the upkeep of the shared queue, if there is one. */

@@ -9,6 +9,7 @@ import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.read.Reads;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.spread.ArchiveCalls;
 import dev.tidemark.spread.LocalArchives;
 import dev.tidemark.spread.LocalWrites;
@@ -20,7 +21,6 @@ import dev.tidemark.spread.WriteCalls;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import java.util.Map;
-import java.util.Objects;
 
 /** Adds to a shard what only a cluster needs: the members of spread streams, and the calls of other nodes. */
 record ClusterParts(Shard shard) {
@@ -60,7 +60,10 @@ record ClusterParts(Shard shard) {
     }
 
     private Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
-        TierSync copy = Objects.requireNonNull(shard.tier);
+        TierSync copy = shard.tier;
+        if (copy == null) {
+            return Future.failedFuture(Interim.needsTier(stream.name()));
+        }
         return shard.vertx.executeBlocking(
                 () -> new ArchiveCalls.Sizes(
                         Pruning.size(shard.folders.archive(stream), fileBytes), copy.size(stream, segmentBytes)),

@@ -1,5 +1,6 @@
 package dev.tidemark.shard;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperStream;
@@ -9,12 +10,15 @@ import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Does the steps of a {@link HandOver} in a running shard, and decides nothing.
  *
  * @param streams a live view
+ * @param tier null for an interim owner
  */
 record HandOverParts(
         Vertx vertx,
@@ -22,7 +26,7 @@ record HandOverParts(
         Collection<KeeperStream> streams,
         KeeperGroup keepers,
         FoldWorkers fold,
-        TierSync tier,
+        @Nullable TierSync tier,
         ShardIds ids)
         implements HandOver.Ports {
     @Override
@@ -32,7 +36,9 @@ record HandOverParts(
 
     @Override
     public boolean hasUrgent() {
-        return tier.hasUrgent();
+        return tier == null
+                ? streams.stream().anyMatch(stream -> stream.foldSoonThrough().isAfter(Position.ZERO))
+                : tier.hasUrgent();
     }
 
     @Override
@@ -55,7 +61,9 @@ record HandOverParts(
 
     @Override
     public Future<Void> upload() {
-        return tier.uploadAll(false).compose(uploaded -> tier.reached());
+        return tier == null
+                ? Future.failedFuture("an interim owner uploads nothing")
+                : tier.uploadAll(false).compose(uploaded -> tier.reached());
     }
 
     @Override
@@ -66,7 +74,7 @@ record HandOverParts(
     @Override
     public void endFoldsAndUploads() {
         fold.end();
-        tier.end();
+        Optional.ofNullable(tier).ifPresent(TierSync::end);
     }
 
     @Override
@@ -76,7 +84,7 @@ record HandOverParts(
 
     @Override
     public Future<?> leaveMark() {
-        return tier.newStop().leaveMark(ids.handOverText(streams));
+        return tier == null ? Future.succeededFuture() : tier.newStop().leaveMark(ids.handOverText(streams));
     }
 
     @Override

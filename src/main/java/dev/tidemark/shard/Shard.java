@@ -2,11 +2,10 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.Catalog;
-import dev.tidemark.event.Event;
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -21,9 +20,9 @@ import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
 import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
-import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
@@ -44,6 +43,8 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.interim.EndNotes;
+import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.Succession;
 import dev.tidemark.spread.ArchiveCalls;
@@ -54,6 +55,7 @@ import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.Streams;
+import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -64,6 +66,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -108,6 +111,13 @@ public final class Shard {
 
     final KeeperGroup keepers;
     final @Nullable TierSync tier;
+
+    /** Null unless this is a cluster's shard with its archives. */
+    final @Nullable EndNotes ends;
+
+    /** Null unless this owner serves from Redis alone. It has no tier then. */
+    public final @Nullable InterimParts interim;
+
     private final SafeMark trimmable;
     final MemoryPressure pressure;
     final FoldWorkers fold;
@@ -159,7 +169,9 @@ public final class Shard {
         ShardState.Found found = state.found();
         CallerContext callers = CallerContext.of(vertx);
         liveLog = found.live().liveLog();
-        young = new YoungParts(found);
+        young = new YoungParts(found, this::rests);
+        Interim fromRedis = state.interim();
+        interim = fromRedis == null ? null : new InterimParts(vertx, fromRedis);
         loop = ((VertxInternal) vertx).createEventLoopContext();
         options.blocks()
                 .apply(
@@ -169,16 +181,31 @@ public final class Shard {
                         liveLog);
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(
-                vertx, clock, options.keepers(), liveLog, new AskFold(), ids.ids, options.keeperLimits(), memory);
+                vertx,
+                clock,
+                options.keepers(),
+                liveLog,
+                fromRedis == null ? new AskFold(this) : fromRedis,
+                ids.ids,
+                options.keeperLimits(),
+                memory);
 
         TierSync.Options ofTier = options.tier();
         TierRules rules = TierRules.NONE;
-        if (ofTier == null) {
+        if (ofTier == null || interim != null) {
             tier = null;
+            ends = null;
         } else {
             tier = new TierSync(
                     vertx, ofTier, found.data(), found.tierOwner(), options.shards(), new TierPorts(this), clock);
-            rules = new TierRules(tier.trimmable(), tier.prunable(), tier.leavable(), ofTier.localMaxAgeMs());
+            ends = state.epoch() == 0
+                    ? null
+                    : new EndNotes(liveLog.ends(), state.epoch(), new EndPorts(this, tier), callers);
+            rules = new TierRules(
+                    ends == null ? tier.trimmable() : ends::trimmable,
+                    tier.prunable(),
+                    tier.leavable(),
+                    ofTier.localMaxAgeMs());
         }
         trimmable = rules.trimmable();
         prunable = rules.prunable();
@@ -193,7 +220,7 @@ public final class Shard {
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
         catalog = new Catalog(
-                state.records(store, young::whileOpen, tier),
+                state.records(fromRedis == null ? store : fromRedis, young::whileOpen, tier),
                 state.formats(),
                 options.streams().defaults(),
                 options.streams().rules(),
@@ -210,7 +237,7 @@ public final class Shard {
         }
         retention = new RetentionVerticle(
                 streams,
-                fold,
+                interim == null ? fold : interim,
                 pressure,
                 rules,
                 liveLog.replicas::areMissing,
@@ -260,7 +287,7 @@ public final class Shard {
         StreamDirectory directory = new StreamDirectory(
                 catalog,
                 keepers,
-                stream -> fold.foldAll(stream).compose(folded -> state.keep(stream, folded, tier)),
+                stream -> fold.foldAll(stream).compose(folded -> keep(stream, folded)),
                 sources,
                 rules.autoCreate(),
                 rules.max(),
@@ -276,6 +303,10 @@ public final class Shard {
                     directory.found(entry);
                 });
         young.addTo(directory, folders, ids);
+        if (interim != null) {
+            interim.interim.table.awake().forEach(record -> directory.found(catalog.found(record)));
+            young.addTo(directory, interim.interim.table, ids);
+        }
         return directory;
     }
 
@@ -283,10 +314,10 @@ public final class Shard {
         Workers workers = Workers.of(vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
         return new StreamReads(new StreamReads.Ports(
                 streams,
-                stream -> tier == null ? archive(stream.id()) : tier.over(archive(stream.id()), stream),
+                this::readable,
                 managed,
                 workers,
-                tier == null ? workers : tier.reads,
+                tier == null ? Objects.requireNonNullElse(interim, workers) : tier.reads,
                 Workers.of(vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
                 keepers,
                 options.tailTimeoutMs(),
@@ -294,6 +325,13 @@ public final class Shard {
                 fold::status,
                 sources::behind,
                 clock));
+    }
+
+    private ArchiveReader readable(LiveStream stream) {
+        if (tier == null) {
+            return interim == null ? archive(stream.id()) : interim.interim.archive(stream);
+        }
+        return tier.over(archive(stream.id()), stream, ends == null ? SafeMark.NOT_NEEDED : ends::shown);
     }
 
     private ShardGroups groups(MemoryPool memory, CallerContext callers) {
@@ -327,7 +365,8 @@ public final class Shard {
     public void beginWork() {
         long idleMs = options.keeperLimits().idleMs();
         Runnable endRest = young.beginRest(
-                new YoungParts.Around(streams, keepers, fold, store, trimmable, lives),
+                new YoungParts.Around(
+                        streams, keepers, fold, store, tier == null ? SafeMark.NOT_NEEDED : tier.trimmable(), lives),
                 idleMs,
                 VertxLoops.of(loop),
                 clock);
@@ -336,8 +375,14 @@ public final class Shard {
             lives.stop();
             return background.ended();
         });
-        background.start(audits, tier, idleMs);
-        background.tend(young, prunable, state.formats());
+        if (interim == null) {
+            background.start(audits, tier, idleMs);
+            background.tend(young, prunable, state.formats());
+        }
+        if (ends != null) {
+            streams.watch(ends::changed);
+            background.keep(ends);
+        }
         lastFold.shardHasRun();
         streams.watch(lives::changed);
         streams.view().forEach(lives::changed);
@@ -345,13 +390,14 @@ public final class Shard {
 
     /** Ends all subscriptions, reads and takes. */
     public void endReads() {
+        Optional.ofNullable(interim).ifPresent(InterimParts::release);
         reads.stop();
         groups.stop();
     }
 
     /** Uploads nothing more, because the next owner does that. */
     public void endUploads() {
-        Objects.requireNonNull(tier).end();
+        Optional.ofNullable(tier).ifPresent(TierSync::end);
     }
 
     /**
@@ -363,16 +409,15 @@ public final class Shard {
         return sources.stop().transform(stopped -> lastFold.run(timeoutMs));
     }
 
-    /** The steps for a stop after which another owner goes on. They need a tier. */
+    /** The steps for a stop after which another owner goes on. */
     public HandOver handOver() {
-        return new HandOver(new HandOverParts(
-                vertx, state.found(), streams.view(), keepers, fold, Objects.requireNonNull(tier), ids));
+        return new HandOver(new HandOverParts(vertx, state.found(), streams.view(), keepers, fold, tier, ids));
     }
 
     /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
     public boolean isFenced() {
-        return Succession.isFenced(
-                liveLog.isFenced(), Objects.requireNonNull(state.found().tierOwner()));
+        TierOwner owner = state.found().tierOwner();
+        return owner == null ? liveLog.isFenced() : Succession.isFenced(liveLog.isFenced(), owner);
     }
 
     // ---- for the process
@@ -423,19 +468,29 @@ public final class Shard {
                 sources,
                 tier,
                 young::idleCount,
-                young.queue()::bytes);
+                young.queue()::bytes,
+                () -> interim == null ? "" : interim.warning());
     }
 
     /** The archive of a stream. */
     public ArchiveAppender archive(StreamId stream) {
+        if (interim != null) {
+            throw Interim.needsTier(stream.name());
+        }
         return store.archive(stream);
     }
 
     /** {@code ack=archived}: asks the fold until the watermark has reached the events. */
     private Future<Void> archived(LiveStream stream, Position through) {
         return fold.foldAll(stream)
-                .compose(watermark ->
-                        watermark.isBefore(through) ? archived(stream, through) : state.keep(stream, through, tier));
+                .compose(watermark -> watermark.isBefore(through) ? archived(stream, through) : keep(stream, through));
+    }
+
+    private Future<Void> keep(LiveStream stream, Position through) {
+        return state.keep(stream, through, tier)
+                .compose(kept -> ends == null
+                        ? Future.succeededFuture()
+                        : ends.catchUp((KeeperStream) stream).otherwiseEmpty());
     }
 
     private Position kept(LiveStream stream) {
@@ -447,11 +502,9 @@ public final class Shard {
     /** Folds a stream for a client; returns a watermark that no later answer falls below. */
     Future<Position> foldNow(StreamName name) {
         LiveStream stream = streams.find(name);
-        return stream == null
-                ? Future.failedFuture(Problem.noStream(name))
-                : retention
-                        .foldNow(name)
-                        .compose(folded -> state.keep(stream, folded, tier).map(folded));
+        return stream == null || interim != null
+                ? Future.failedFuture(stream == null ? Problem.noStream(name) : Interim.needsTier(name))
+                : retention.foldNow(name).compose(folded -> keep(stream, folded).map(folded));
     }
 
     // ---- for parts that need later ones
@@ -461,14 +514,23 @@ public final class Shard {
         state.removed(stream, stripes, tier);
     }
 
+    private Future<Void> rests(KeeperStream stream) {
+        return ends == null ? Future.succeededFuture() : ends.rest(stream);
+    }
+
+    void mayTrim(LiveStream stream) {
+        fold.copySeam(stream);
+        retention.copied(stream);
+    }
+
     private void leftRedis() {
         background.streamRemoved();
     }
 
     /** The stream of this incarnation; null if it is deleted. */
     @Nullable
-    LiveStream find(StreamId id) {
-        LiveStream stream = streams.find(id.name());
+    KeeperStream find(StreamId id) {
+        KeeperStream stream = streams.find(id.name());
         return stream != null && stream.id().equals(id) ? stream : null;
     }
 
@@ -483,22 +545,5 @@ public final class Shard {
         return liveLog.memory()
                 .map(redis -> new MemoryPressure.Usage(
                         redis.usedMemory(), redis.maxmemory(), keepers.counters.refused(RefusedFor.REDIS_MEMORY)));
-    }
-
-    private final class AskFold implements ArchivedState {
-        @Override
-        public Future<Archived> recover(LiveStream stream, int stripe) {
-            return fold.recover(stream, stripe);
-        }
-
-        @Override
-        public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
-            return fold.requests(stream, stripe);
-        }
-
-        @Override
-        public Future<@Nullable Event> newest(LiveStream stream) {
-            return fold.newest(stream);
-        }
     }
 }

@@ -15,12 +15,14 @@ import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.tier.sync.TierSync;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a running shard that count something, for health checks and metrics. Those only read them.
  *
  * @param tier null if there is none
+ * @param interim gives a warning if the shard is served from Redis alone; else an empty text
  */
 public record ShardFigures(
         StreamDirectory streams,
@@ -38,4 +40,5 @@ public record ShardFigures(
         AdoptedSources sources,
         @Nullable TierSync tier,
         IntSupplier idleStreams,
-        LongSupplier sharedBytes) {}
+        LongSupplier sharedBytes,
+        Supplier<String> interim) {}

@@ -1,6 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.TierUpload;
@@ -48,10 +49,11 @@ record TierPorts(Shard shard) implements TierSync.Ports {
                     .forEach(this::copied);
             return;
         }
-        LiveStream stream = shard.find(id);
-        if (stream != null) {
-            shard.fold.copySeam(stream);
-            shard.retention.copied(stream);
+        KeeperStream stream = shard.find(id);
+        if (stream != null && shard.ends != null) {
+            shard.ends.copied(stream);
+        } else if (stream != null) {
+            shard.mayTrim(stream);
         }
     }
 

@@ -24,6 +24,7 @@ import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifeRound;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -34,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +49,7 @@ final class YoungParts implements IdleStreams.Keys {
     private final ShardState.Found found;
     private final SharedQueue queue;
     private final RedisLiveLog liveLog;
+    private final Function<KeeperStream, Future<Void>> rests;
     /** Null if there is no queue. */
     private final @Nullable StreamId queueId;
 
@@ -54,7 +57,9 @@ final class YoungParts implements IdleStreams.Keys {
     private volatile BooleanSupplier isReserved = () -> false;
     private volatile boolean isRegistered;
 
-    YoungParts(ShardState.Found found) {
+    /** @param rests comes before a stream loses its keys */
+    YoungParts(ShardState.Found found, Function<KeeperStream, Future<Void>> rests) {
+        this.rests = rests;
         this.found = found;
         queue = found.young().queue();
         liveLog = found.live().liveLog();
@@ -98,6 +103,11 @@ final class YoungParts implements IdleStreams.Keys {
         });
     }
 
+    /** Adds the idle streams of an interim owner. Those that wake stay awake. */
+    void addTo(StreamDirectory directory, EndTable table, ShardIds ids) {
+        idle = IdleStreams.of(directory, table, this, ids.ids);
+    }
+
     /** The parts of the shard that the rest of streams needs. */
     record Around(
             StreamDirectory streams,
@@ -110,7 +120,7 @@ final class YoungParts implements IdleStreams.Keys {
     /** Lets streams become idle, and gives the end of that. */
     Runnable beginRest(Around shard, long idleMs, EventLoop loop, Clock clock) {
         IdleStreams all = idle;
-        if (all == null) {
+        if (all == null || !exist()) {
             return () -> {};
         }
         IdleRound round = new IdleRound(all, shard.keepers, new ForRest(shard), idleMs, loop, clock);
@@ -170,7 +180,7 @@ final class YoungParts implements IdleStreams.Keys {
 
     @Override
     public Future<Void> rest(KeeperStream stream, Position watermark) {
-        return liveLog.rest(stream.id(), watermark);
+        return rests.apply(stream).compose(noted -> liveLog.rest(stream.id(), watermark));
     }
 
     /**

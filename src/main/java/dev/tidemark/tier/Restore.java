@@ -36,6 +36,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes archives anew from a backup. Blocks; one thread. */
@@ -282,11 +283,19 @@ public final class Restore {
             if (!present.contains(stream)) {
                 ends.remove(stream.record().id());
                 if (opened != null) {
-                    opened.release(stream.record().id());
+                    withIndex(stream).forEach(opened::release);
                 }
             }
         }
         written.retainAll(present);
+    }
+
+    /** A stream; for the shared queue also the index, which its reader makes. */
+    private static Stream<StreamId> withIndex(Backed stream) {
+        StreamId id = stream.record().id();
+        return id.name().isShared()
+                ? Stream.of(id, new StreamId(StreamName.SHARED_INDEX, id.generation()))
+                : Stream.of(id);
     }
 
     /** The time before the end of a stream whose events a server needs to start. */
@@ -297,7 +306,8 @@ public final class Restore {
     /** Removes what earlier runs have left unfinished, and what is outdated. */
     private void removeUnwritten(Path root) throws IOException {
         Set<Path> good = written.stream()
-                .map(stream -> Archive.folderOf(root, stream.record().id()))
+                .flatMap(Restore::withIndex)
+                .map(stream -> Archive.folderOf(root, stream))
                 .collect(Collectors.toSet());
         for (Path name : Disk.entries(root)) {
             for (Path folder : Disk.entries(name)) {

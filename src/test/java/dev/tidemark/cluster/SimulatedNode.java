@@ -183,6 +183,11 @@ final class SimulatedNode implements ShardHost {
     }
 
     @Override
+    public boolean isReplaced(int shard) {
+        return false;
+    }
+
+    @Override
     public boolean isFenced(int shard) {
         return servers.get(shard).isFenced();
     }

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.fold.YoungSimulation.Mutant;
+import dev.tidemark.shard.interim.Voucher;
 import dev.tidemark.tier.ShardRecords;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The things that outlast an owner in a {@link YoungSimulation} of a cluster's shard: the tier, and the tombstones in Redis. */
+/** The things that outlast an owner in a {@link YoungSimulation} of a cluster's shard: the tier, and the tombstones and ends in Redis. */
 final class YoungCluster {
     private final YoungSimulation world;
 
@@ -33,8 +34,21 @@ final class YoungCluster {
     /** Deleted streams whose tombstones the tier is to get. */
     final Set<StreamId> unpurged = new LinkedHashSet<>();
 
+    final SimulatedEnds ends;
+    long epoch = 1;
+
     YoungCluster(YoungSimulation world) {
         this.world = world;
+        ends = new SimulatedEnds(world);
+    }
+
+    /** Begins the next epoch. True if its owner could serve from Redis alone. */
+    boolean succeed() {
+        ends.answersAtOnce = true;
+        epoch++;
+        boolean isVouched = new Voucher(ends, epoch).inherit(epoch - 1).result();
+        ends.answersAtOnce = false;
+        return isVouched;
     }
 
     Position queueCopied() {
@@ -70,13 +84,14 @@ final class YoungCluster {
                             .registry()
                             .getOrDefault(id.name(), "")
                             .contains(id.generation().toString())) {
+                ends.forget(id);
                 tombstonesInRedis.remove(id);
                 unpurged.remove(id);
             }
         }
     }
 
-    private ShardRecords inRedis() {
+    ShardRecords inRedis() {
         Map<StreamId, StreamRecord> known = new LinkedHashMap<>();
         world.redis.registry().forEach((name, description) -> {
             StreamRecord record = RecordText.described(name.value(), description);

@@ -5,48 +5,38 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.shared.SharedQueue;
-import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.FakeClock;
-import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredRequest;
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.YoungSimulation.Mutant;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.Keepers;
-import dev.tidemark.keeper.NoSources;
-import dev.tidemark.keeper.SimulatedKeepers;
-import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifeRound;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.runtime.Turns;
-import dev.tidemark.shard.recovery.Evidence;
-import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.stream.Appends;
+import dev.tidemark.shard.interim.EndNotes;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -55,26 +45,26 @@ import java.util.function.Supplier;
  * One process of a {@link YoungSimulation}. The shared queue, directory, catalog, keeper, fold cycle, recovery, the rounds of lifetimes and
  * idleness, and the reads are the real code. The wiring of a shard, and the lanes of its fold, are written again here.
  */
-final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys, IdleRound.Archives {
+final class YoungProcess extends YoungOwner implements RecordStore, ArchivedState, IdleRound.Archives {
     static final long IDLE_MS = 1_000;
     static final long ERASE_MS = 8_000;
 
-    private final YoungSimulation world;
     private final YoungDisk disk;
     private final YoungCluster cluster;
     private final IdleStreams idle;
     private final Map<StreamId, StreamFold> folds = new HashMap<>();
     private final Set<StreamId> unremoved = new LinkedHashSet<>();
     private final Turns<StreamId> lanes = new Turns<>(Promise::promise);
-    private final SimulatedKeepers keepers;
     private final FoldCycle cycle;
     final SharedQueue queue;
-    final StreamDirectory streams;
-    final StreamReads reads;
-    boolean alive = true;
+
+    /** Null on a single server. */
+    private final EndNotes ends;
+
+    private Future<Void> vouching = Future.succeededFuture();
 
     YoungProcess(YoungSimulation world) {
-        this.world = world;
+        super(world);
         disk = world.disk;
         cluster = world.cluster;
         FakeClock clock = world.clock;
@@ -93,33 +83,18 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
             unremoved.addAll(cluster.catchUp(queue, disk));
         }
         List<StreamRecord> withFolders = meetFolders();
-        IdReservation ids = recover(clock);
-        keepers = new SimulatedKeepers(
-                clock,
-                onClosed -> alive
-                        ? world.redis.connect(onClosed)
-                        : Promise.<StripeAppender>promise().future(),
-                ids,
-                this);
+        IdReservation ids = begin(queue.namesFrom("").hasNext(), this, this);
+        ends = cluster == null ? null : new EndNotes(cluster.ends, cluster.epoch, new ForEnds(), Promise::promise);
         cycle = new FoldCycle(
                 keepers,
                 world.redis,
                 world.redis,
                 new Windows(),
-                cluster == null ? SafeMark.NOT_NEEDED : this::copied,
+                cluster == null
+                        ? SafeMark.NOT_NEEDED
+                        : world.mutant == Mutant.TRIMS_BEFORE_THE_END ? this::copied : ends::trimmable,
                 clock);
-        StreamSettings defaults = StreamSettings.DEFAULT.with(Map.of(Setting.LIVE_MAX_EVENTS, 3L));
-        Catalog catalog = new Catalog(
-                this,
-                format -> Future.succeededFuture(),
-                defaults,
-                YoungSimulation.RULES,
-                clock,
-                world.random,
-                Promise::promise);
-        streams = new StreamDirectory(
-                catalog, keepers, this::foldAll, NoSources.NONE, true, 100, 1_000_000, clock, Promise::promise);
-        withFolders.forEach(record -> streams.found(catalog.found(record)));
+        withFolders.forEach(this::found);
         reads = SimulatedReads.of(streams::find, stream -> archive(stream.id()), world.redis, world.loop, clock);
         queue.tombstones().forEach(record -> unremoved.add(record.id()));
         if (cluster != null) {
@@ -144,38 +119,6 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
             }
         }
         return List.copyOf(disk.records.values());
-    }
-
-    private IdReservation recover(FakeClock clock) {
-        boolean forgot = cluster == null
-                && !world.redisNamesQueue
-                && world.mutant != Mutant.MISSES_THE_LOSS_OF_REDIS
-                && queue.namesFrom("").hasNext();
-        RecoveredState recovered = RecoveredState.of(new Evidence(
-                new Evidence.Reserved(world.reservation, 1, cluster != null),
-                world.acknowledged.evidence(),
-                Position.ZERO,
-                new Evidence.Redis("run", false, true, forgot),
-                world.redisIsDoubted,
-                new Evidence.Claims(0, 0, world.redisIsDoubted, false),
-                clock.wallMs()));
-        world.redisIsDoubted = false;
-        world.acknowledged.recovered(recovered.lastIsKnown());
-        if (recovered.doubtsAcknowledgements()) {
-            world.acknowledged.doubtAll();
-        }
-        IdReservation ids = recovered.ids(
-                (highMs, fromMs) -> {
-                    world.reservation = recovered.running(highMs, fromMs, "run");
-                    world.acknowledged.force();
-                    return Future.succeededFuture();
-                },
-                clock,
-                world.acknowledged,
-                false);
-        ids.begin();
-        world.redisNamesQueue = true;
-        return ids;
     }
 
     private void startRounds(FakeClock clock) {
@@ -234,24 +177,70 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
         }
     }
 
-    Future<Void> delay() {
-        Promise<Void> over = Promise.promise();
-        if (alive) {
-            world.loop.schedule(world.random.nextInt(4) == 0 ? world.random.nextInt(120) : 0, over::complete);
+    private final class ForEnds implements EndNotes.Ports {
+
+        @Override
+        public KeeperStream find(StreamName name) {
+            return streams.find(name);
         }
-        return over.future();
+
+        @Override
+        public Iterator<String> youngNames() {
+            return queue.namesFrom("");
+        }
+
+        @Override
+        public Collection<KeeperStream> awake() {
+            return streams.view();
+        }
+
+        @Override
+        public Future<StreamEnd> endOf(KeeperStream stream) {
+            return onLane(() -> {
+                disk.live();
+                ArchiveAppender archive = archive(stream.id());
+                return StreamEnd.of(stream, archive, archive, new ProducerCheckpoints(archive, 1));
+            });
+        }
+
+        @Override
+        public Position copied(StreamId stream) {
+            return YoungProcess.this.copied(stream);
+        }
+
+        @Override
+        public void noted(KeeperStream stream) {
+            world.trace(stream.id() + " may be trimmed up to " + ends.trimmable(stream.id()));
+        }
+
+        @Override
+        public Future<?> pause(long ms) {
+            Promise<Void> over = Promise.promise();
+            world.loop.schedule(ms, over::complete);
+            return over.future();
+        }
     }
 
     private Position copied(StreamId stream) {
         return Position.max(cluster.folderCopied(stream), queue.copiedOf(stream, cluster.queueCopied()));
     }
 
-    void tick() {
-        keepers.tick();
-    }
-
     /** The upkeep of the queue, the removals that have failed, and the look for lost entries. */
+    @Override
     void tend() {
+        if (ends != null) {
+            streams.view().forEach(stream -> {
+                if (world.random.nextBoolean()) {
+                    ends.copied(stream);
+                }
+            });
+            ends.writeDue();
+            vouching = vouching.isComplete() ? ends.vouch() : vouching;
+            // Retention.
+            streams.view().stream()
+                    .filter(stream -> stream.snapshot().isOpen() && world.random.nextInt(4) == 0)
+                    .forEach(this::foldAll);
+        }
         try {
             Position copied = world.tierIsBehind ? Position.ZERO : Position.MAX;
             boolean unused = cluster == null
@@ -263,14 +252,6 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
         }
         List.copyOf(unremoved).forEach(this::remove);
         streams.view().stream().filter(stream -> queue.hasLost(stream.id())).forEach(this::foldAll);
-    }
-
-    Future<Appends.Appended> append(LiveStream stream, List<NewEvent> events) {
-        Future<Void> prepared = Objects.requireNonNullElse(streams.prepare(stream, events), Future.succeededFuture());
-        return prepared.compose(ready -> ((KeeperStream) stream)
-                .guarded(
-                        Promise::promise,
-                        () -> delay().compose(arrived -> keepers.append(stream, 0, events, null, null))));
     }
 
     // ---- archives and folds
@@ -299,12 +280,7 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
 
     @Override
     public Future<Event> newest(LiveStream stream) {
-        return onLane(() -> {
-            Chunk last = archive(stream.id())
-                    .readReverse(Position.MAX, Position.ZERO, 1, 1)
-                    .events();
-            return last.count() == 0 ? null : last.event(last.count() - 1);
-        });
+        return onLane(() -> ArchivedStripes.newest(archive(stream.id())));
     }
 
     @Override
@@ -353,20 +329,11 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
     // ---- Redis
 
     @Override
-    public Future<Void> wake(StreamRecord stream, Position watermark) {
-        return world.mutant == Mutant.WAKES_WITHOUT_A_POSITION
-                ? world.redis.create(stream.id(), 1, RecordText.description(stream))
-                : world.redis.wake(stream.id(), RecordText.description(stream), watermark);
-    }
-
-    @Override
-    public Future<Void> register(StreamRecord stream) {
-        return inRedis(() -> world.redis.register(stream.id(), RecordText.description(stream)));
-    }
-
-    @Override
     public Future<Void> rest(KeeperStream stream, Position watermark) {
-        return delay().compose(sent -> world.redis.rest(stream.id(), watermark));
+        Future<Void> noted = ends == null || world.mutant == Mutant.RESTS_WITHOUT_AN_END
+                ? Future.succeededFuture()
+                : ends.rest(stream);
+        return noted.compose(written -> delay()).compose(sent -> world.redis.rest(stream.id(), watermark));
     }
 
     // ---- records
@@ -414,16 +381,6 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
         return world.mutant == Mutant.CHANGES_AN_IDLE_STREAM ? both.get() : idle.whileOpen(record.id(), both);
     }
 
-    private Future<Void> inRedis(Runnable write) {
-        return delay().compose(sent -> {
-            if (world.away) {
-                throw Problem.unavailable(Problem.Stored.NO, "Redis is away");
-            }
-            write.run();
-            return delay();
-        });
-    }
-
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         throw new UnsupportedOperationException("no stream is adopted");
@@ -469,7 +426,7 @@ final class YoungProcess implements RecordStore, ArchivedState, IdleStreams.Keys
 
     private Future<Void> remove(StreamId stream) {
         unremoved.remove(stream);
-        return lanes.run(stream, () -> world.redis.delete(stream, 1))
+        return lanes.run(stream, () -> delete(stream, 1))
                 .compose(deleted ->
                         queue.hasTombstone(stream) ? written(stream, queue.remove(stream)) : Future.succeededFuture())
                 .<Void>mapEmpty()

@@ -47,7 +47,8 @@ import java.util.stream.Collectors;
  * away, answers late, or loses connections; the index is lost; the tier is behind; the clock jumps. In every other seed data is lost too: Redis
  * loses everything, and entries of the queue are damaged, also together with their heads in the index.
  *
- * <p>In a cluster, each start is a take-over on an empty disk, and Redis may also come back older. No disk is damaged there.
+ * <p>In a cluster, each start is a take-over on an empty disk, and Redis may also come back older. Half of the owners that
+ * can are interim ones. No disk is damaged there.
  */
 final class YoungSimulation {
     /** Bugs, each with the words of the check that must find it. */
@@ -64,7 +65,12 @@ final class YoungSimulation {
         RESTS_BEFORE_THE_COPY("is missing without a gap", true),
         CHANGES_AN_IDLE_STREAM("has a gap", true),
         KEEPS_THE_RECORD_OF_THE_COPY("has lost a setting", true),
-        PURGES_BEFORE_THE_COPY("came back", true);
+        PURGES_BEFORE_THE_COPY("came back", true),
+        TRIMS_BEFORE_THE_END("needs the tier", true),
+        RESTS_WITHOUT_AN_END("is gone", true),
+        KEEPS_THE_END_OF_A_DELETED_STREAM("came back", true),
+        FORGETS_THE_FINISH_OF_AN_END("goes on after its finish", true),
+        TRUSTS_AN_OLDER_REDIS("came back", true);
 
         final String symptom;
         final boolean inCluster;
@@ -94,6 +100,9 @@ final class YoungSimulation {
 
         /** The last acknowledged value of a setting that only rises. */
         long setting;
+
+        /** Null until a finish is acknowledged. */
+        Position finish;
 
         boolean mayBeDeleted;
         boolean isDeleted;
@@ -127,7 +136,8 @@ final class YoungSimulation {
     /** Streams that clients found some time ago, and still hold. */
     private final List<LiveStream> held = new ArrayList<>();
 
-    private YoungProcess process;
+    YoungOwner process;
+    int interims;
     private boolean hasLostData;
     private boolean hasLostRedis;
     /** True once an entry and its head are both lost. Nobody can know then what was created or deleted there. */
@@ -181,6 +191,12 @@ final class YoungSimulation {
 
     void buried(StreamId stream) {
         known(stream).isDeleted = true;
+    }
+
+    void needsTier(StreamId stream) {
+        if (!hasLostData) {
+            wrong.add(stream + " needs the tier, though nothing was lost");
+        }
     }
 
     // ---- steps
@@ -272,7 +288,7 @@ final class YoungSimulation {
             if (sinceTendedMs >= 500 && random.nextInt(8) > 0) {
                 sinceTendedMs = random.nextInt(4) == 0 && !isEnding ? -3_000 : 0;
                 process.tend();
-                if (cluster != null) {
+                if (cluster != null && process instanceof YoungProcess) {
                     cluster.upload(disk);
                 }
             }
@@ -288,13 +304,18 @@ final class YoungSimulation {
         if (random.nextInt(15) == 0) {
             events.add(Finish.event("done"));
         }
-        YoungProcess at = process;
+        YoungOwner at = process;
         long sentMs = clock.wallMs();
         unanswered++;
         found.compose(stream -> at.append(stream, events).onSuccess(appended -> {
                     if (at.alive && !disk.isDead()) {
                         trace(stream.id() + " has " + appended.ids());
                         Known to = known(stream.id());
+                        Position last = appended.ids().get(events.size() - 1);
+                        if (to.finish != null && last.isAfter(to.finish) && !hasLostData) {
+                            wrong.add(stream.id() + " goes on after its finish");
+                        }
+                        to.finish = Finish.ends(events) ? last : to.finish;
                         to.writtenMs = Math.max(to.writtenMs, sentMs);
                         for (int i = 0; i < events.size(); i++) {
                             to.acknowledged.put(
@@ -307,7 +328,7 @@ final class YoungSimulation {
     }
 
     private void change(StreamName name) {
-        YoungProcess at = process;
+        YoungOwner at = process;
         long value = ++settings;
         process.streams.put(name, Map.of(Setting.LIVE_MAX_EVENTS, value)).onSuccess(changed -> {
             if (at.alive && !disk.isDead()) {
@@ -402,6 +423,8 @@ final class YoungSimulation {
         FakeLiveLog.Image image = (random.nextInt(4) == 0 ? new FakeLiveLog() : redis).image();
         Map<StreamId, StreamRecord> tombstones =
                 new LinkedHashMap<>(image.keys().isEmpty() ? Map.of() : cluster.tombstonesInRedis);
+        Map<String, String> ends = new TreeMap<>(image.keys().isEmpty() ? Map.of() : cluster.ends.texts);
+        String voucher = image.keys().isEmpty() ? "" : cluster.ends.voucher;
         ReservationFile.Reservation reserved = reservation;
         olderRedis = () -> {
             kill(false);
@@ -410,6 +433,9 @@ final class YoungSimulation {
             trace("Redis loses its newest part");
             redis.restore(image);
             cluster.tombstonesInRedis = new LinkedHashMap<>(tombstones);
+            cluster.ends.texts = new TreeMap<>(ends);
+            cluster.ends.voucher = voucher;
+            cluster.ends.history++;
             reservation = reserved;
             hasLostData = true;
             redisIsDoubted = true;
@@ -459,6 +485,13 @@ final class YoungSimulation {
 
     private void start() {
         disk.killsMove = false;
+        if (cluster != null && cluster.succeed() && !isEnding && random.nextBoolean()) {
+            trace("an interim owner starts");
+            interims++;
+            acknowledged.beginAnew();
+            process = new InterimProcess(this);
+            return;
+        }
         if (cluster != null) {
             moves += disk.moves;
             disk = cluster.restore();
@@ -485,10 +518,17 @@ final class YoungSimulation {
             return Future.succeededFuture();
         }
         Map<Position, String> missing = new TreeMap<>(known(stream.id()).acknowledged);
-        YoungProcess at = process;
+        YoungOwner at = process;
+        // An interim owner can't give the archived events.
+        Position after = at instanceof InterimProcess owner && random.nextInt(4) > 0
+                ? owner.interim.archive(stream).watermark()
+                : Position.ZERO;
+        missing.keySet().removeIf(id -> !id.isAfter(after));
+        String cursor =
+                after.equals(Position.ZERO) ? null : stream.id().generation().idText(after);
         trace(stream.id() + " is read");
         return at.reads
-                .scan(name, new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.SEALED, true))
+                .scan(name, new ReadRequest(cursor, null, null, null, Long.MAX_VALUE, false, View.SEALED, true))
                 .compose(scan -> readOn(stream.id(), scan, missing, new ArrayList<>()))
                 .onComplete(read -> {
                     boolean whole = read.succeeded() && read.result();
@@ -542,6 +582,9 @@ final class YoungSimulation {
         isEnding = true;
         pass(3_000);
         assertEquals(0, unanswered, "an append has no answer");
+        if (process instanceof InterimProcess) {
+            restart(false);
+        }
         // A key stays for some minutes after a connection was lost with appends on their way.
         clock.advanceMs(700_000);
         pass(3 * YoungProcess.ERASE_MS);
@@ -563,7 +606,7 @@ final class YoungSimulation {
             assertTrue(
                     !stream.name().value().equals("finishes") || hasLostData || stream.finish() != null,
                     () -> stream.id() + " doesn't finish");
-            boolean isYoung = process.queue.has(stream.id());
+            boolean isYoung = ((YoungProcess) process).queue.has(stream.id());
             assertEquals(isYoung, stream.isIdle(), () -> stream.id() + " isn't idle");
             assertFalse(
                     isYoung && !mayKeepKeys && redis.exists(stream.stripe(0)),

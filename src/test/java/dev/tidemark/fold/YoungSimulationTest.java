@@ -35,13 +35,16 @@ class YoungSimulationTest {
     private static void runSeeds(boolean inCluster) {
         long rests = 0;
         long moves = 0;
+        long interims = 0;
         for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
             YoungSimulation done = run(seed, YoungSimulation.Mutant.NONE, inCluster);
             rests += done.rests;
             moves += done.moves;
+            interims += done.interims;
         }
         System.out.println("young streams, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + rests
-                + " times idle, " + moves + " moves");
+                + " times idle, " + moves + " moves, " + interims + " interim owners");
+        assertTrue(SEEDS == 1 || !inCluster || interims >= SEEDS);
         assertTrue(SEEDS == 1 || (rests >= SEEDS && moves >= SEEDS / 2));
     }
 

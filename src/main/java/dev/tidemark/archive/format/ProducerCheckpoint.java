@@ -1,7 +1,10 @@
 package dev.tidemark.archive.format;
 
 import dev.tidemark.event.StoredRequest;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,28 @@ public final class ProducerCheckpoint {
         if (!part.isEmpty()) {
             cut.add(new Part(stripe, cut.size(), 0, part));
         }
+    }
+
+    /** The requests of one stripe as bytes, for a place outside the archive. */
+    public static byte[] encode(List<StoredRequest> requests) {
+        ByteBuffer to = ByteBuffer.allocate(
+                        requests.stream().mapToInt(RequestBytes::bytesMax).sum())
+                .order(ByteOrder.LITTLE_ENDIAN);
+        StoredRequest before = null;
+        for (StoredRequest request : requests) {
+            RequestBytes.put(to, request, before);
+            before = request;
+        }
+        return Arrays.copyOf(to.array(), to.position());
+    }
+
+    public static List<StoredRequest> decode(byte[] encoded) {
+        ByteBuffer from = ByteBuffer.wrap(encoded).order(ByteOrder.LITTLE_ENDIAN);
+        List<StoredRequest> requests = new ArrayList<>();
+        while (from.hasRemaining()) {
+            requests.add(RequestBytes.request(from, requests.isEmpty() ? null : requests.get(requests.size() - 1)));
+        }
+        return requests;
     }
 
     /** Joins parts as they are read. A checkpoint that a crash cut short never becomes whole. */

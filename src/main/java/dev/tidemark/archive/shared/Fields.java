@@ -6,12 +6,12 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Writes and reads the fields of the shared queue's entries: unsigned numbers of 7 bits a byte, the lowest first, and bytes behind their length. */
-final class Fields {
+/** Writes and reads fields, such as those of the shared queue's entries: unsigned numbers of 7 bits a byte, the lowest first, and bytes behind their length. */
+public final class Fields {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     @CanIgnoreReturnValue
-    Fields number(long value) {
+    public Fields number(long value) {
         long left = value;
         for (; (left & ~0x7fL) != 0; left >>>= 7) {
             out.write((int) left | 0x80);
@@ -21,26 +21,26 @@ final class Fields {
     }
 
     @CanIgnoreReturnValue
-    Fields position(Position position) {
+    public Fields position(Position position) {
         return number(position.ms()).number(position.seq());
     }
 
     @CanIgnoreReturnValue
-    Fields bytes(byte[] bytes) {
+    public Fields bytes(byte[] bytes) {
         number(bytes.length).out.writeBytes(bytes);
         return this;
     }
 
     @CanIgnoreReturnValue
-    Fields text(String text) {
+    public Fields text(String text) {
         return bytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    byte[] end() {
+    public byte[] end() {
         return out.toByteArray();
     }
 
-    static long number(ByteBuffer from) {
+    public static long number(ByteBuffer from) {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE; shift += 7) {
             byte next = from.get();
@@ -52,11 +52,11 @@ final class Fields {
         throw new IllegalArgumentException("a number is too long");
     }
 
-    static Position position(ByteBuffer from) {
+    public static Position position(ByteBuffer from) {
         return new Position(number(from), number(from));
     }
 
-    static byte[] bytes(ByteBuffer from) {
+    public static byte[] bytes(ByteBuffer from) {
         long length = number(from);
         if (length < 0 || length > from.remaining()) {
             throw new IllegalArgumentException("a field is longer than its entry");
@@ -66,7 +66,7 @@ final class Fields {
         return bytes;
     }
 
-    static String text(ByteBuffer from) {
+    public static String text(ByteBuffer from) {
         return new String(bytes(from), StandardCharsets.UTF_8);
     }
 }

@@ -11,6 +11,7 @@ import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.LiveLogTrimmer;
+import dev.tidemark.livelog.StoredEnds;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.runtime.Clock;
@@ -323,12 +324,17 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(requests);
     }
 
+    /** Only for a cluster's shard. */
+    public StoredEnds ends() {
+        return new RedisEnds(this, keys);
+    }
+
     /** The descriptions of all streams, by name. */
     public Future<Map<String, String>> registered() {
         return fields(keys.streams());
     }
 
-    private Future<Map<String, String>> fields(String hash) {
+    Future<Map<String, String>> fields(String hash) {
         return send(Request.cmd(Command.HGETALL).arg(hash)).map(RedisLiveLog::pairs);
     }
 
@@ -344,6 +350,9 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     @Override
     public Future<Void> delete(StreamId stream, int stripes) {
         List<Request> requests = unregister(stream);
+        if (owner.isChosen()) {
+            requests.add(new RedisEnds(this, keys).dropping(stream));
+        }
         for (int i = 0; i < stripes; i++) {
             StripeId stripe = new StripeId(stream, i);
             requests.add(Request.cmd(Command.UNLINK)
@@ -371,6 +380,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                         .arg(keys.owner())
                         .arg(keys.deleted())
                         .arg(keys.reserved())
+                        .arg(keys.ends())
                         .arg(keys.streams()))
                 .mapEmpty();
     }
@@ -437,7 +447,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return closed;
     }
 
-    private Future<@Nullable Response> send(Request request) {
+    /** Gives null if Redis forbids the command. */
+    Future<@Nullable Response> ask(Request request) {
+        return use(shared -> shared.link.ask(request));
+    }
+
+    Future<@Nullable Response> send(Request request) {
         return use(shared -> shared.link.send(request));
     }
 

@@ -78,6 +78,8 @@ public final class HealthChecks implements Health {
         TierSync tier = shard.tier();
         if (tier != null) {
             checks.add(warned("tier", List.of(tier.warning())));
+        } else if (!shard.interim().get().isEmpty()) {
+            checks.add(warned("tier", List.of(shard.interim().get())));
         }
         List<String> groups = shard.groups().warnings();
         if (!groups.isEmpty()) {

@@ -13,6 +13,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.TierOwner;
@@ -64,6 +65,16 @@ public interface ShardState {
     }
 
     Found found();
+
+    /** The number of this owner; 0 for a single server. */
+    default long epoch() {
+        return 0;
+    }
+
+    /** Null unless this owner of a cluster's shard serves from Redis alone. */
+    default @Nullable Interim interim() {
+        return null;
+    }
 
     // ---- ids
 

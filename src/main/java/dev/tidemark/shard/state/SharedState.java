@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -18,15 +19,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a cluster's shard. Its disk goes with its node, so each change is in Redis first, and a folded event counts as kept once the
- * tier has it. {@link TakeOver} reads all that back for the next owner. There always is a tier.
+ * tier has it. {@link TakeOver} reads all that back for the next owner. Only an interim owner has no tier.
  */
 final class SharedState implements ShardState {
     private final Vertx vertx;
     private final Found found;
     private final FormatGate formats;
     private final RedisLiveLog liveLog;
+    private final long epoch;
+    private final @Nullable Interim interim;
 
-    SharedState(Vertx vertx, Found found, FormatGate formats) {
+    SharedState(Vertx vertx, Found found, FormatGate formats, long epoch, @Nullable Interim interim) {
+        this.epoch = epoch;
+        this.interim = interim;
         this.formats = formats;
         this.vertx = vertx;
         this.found = found;
@@ -36,6 +41,16 @@ final class SharedState implements ShardState {
     @Override
     public Found found() {
         return found;
+    }
+
+    @Override
+    public long epoch() {
+        return epoch;
+    }
+
+    @Override
+    public @Nullable Interim interim() {
+        return interim;
     }
 
     /** Asks Redis, which may have failed over since the start. */
@@ -51,7 +66,7 @@ final class SharedState implements ShardState {
 
     @Override
     public RecordStore records(RecordStore onDisk, Awake awake, @Nullable TierSync tier) {
-        return new SharedStreamStore(vertx, onDisk, awake, liveLog, Objects.requireNonNull(tier));
+        return new SharedStreamStore(vertx, onDisk, awake, liveLog, tier);
     }
 
     /** The whole cluster decides, because each node may be the next owner. */

@@ -12,6 +12,7 @@ import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the descriptions of a shard's streams. The next owner never sees this disk, so each change is in Redis first, where
@@ -24,9 +25,10 @@ final class SharedStreamStore implements RecordStore {
     private final RecordStore local;
     private final ShardState.Awake awake;
     private final RedisLiveLog liveLog;
-    private final TierSync tier;
+    private final @Nullable TierSync tier;
 
-    SharedStreamStore(Vertx vertx, RecordStore local, ShardState.Awake awake, RedisLiveLog liveLog, TierSync tier) {
+    SharedStreamStore(
+            Vertx vertx, RecordStore local, ShardState.Awake awake, RedisLiveLog liveLog, @Nullable TierSync tier) {
         this.vertx = vertx;
         this.local = local;
         this.awake = awake;
@@ -62,9 +64,13 @@ final class SharedStreamStore implements RecordStore {
 
     @Override
     public Future<Void> remove(StreamRecord record) {
-        return local.remove(record)
-                .onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
-                .compose(removed -> tier.bury(record.id()));
+        TierSync tier = this.tier;
+        // An interim owner leaves the tier to the next one, which finds the tombstone in Redis.
+        return tier == null
+                ? local.remove(record)
+                : local.remove(record)
+                        .onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
+                        .compose(removed -> tier.bury(record.id()));
     }
 
     /**

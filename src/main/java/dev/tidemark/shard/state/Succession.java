@@ -33,6 +33,15 @@ public final class Succession {
          */
         Future<?> claimTier(boolean mustBeUsed);
 
+        /**
+         * True if this owner serves from Redis alone, and restores nothing. Comes after {@link #readRedis}.
+         *
+         * @param tierClaim may be under way, or have failed
+         */
+        default Future<Boolean> isInterim(Future<?> tierClaim) {
+            return Future.succeededFuture(false);
+        }
+
         /** Writes archives and records to the directory. True if the claim seen is a stop mark of exactly these archives. */
         Future<Boolean> restore();
 
@@ -51,11 +60,16 @@ public final class Succession {
         return ports.claimRedis().compose(ours -> {
             Future<?> read = ports.readRedis();
             Future<Long> epochInTier = claimTier(ports);
-            return Future.join(read, epochInTier)
-                    .compose(both -> ports.restore())
-                    .compose(whole -> ports.inheritReservation(whole)
-                            .map(written ->
-                                    new Evidence.Claims(ports.epochInRedis(), epochInTier.result(), doubted, whole)));
+            return read.compose(known -> ports.isInterim(epochInTier))
+                    .otherwise(false)
+                    .compose(isInterim -> isInterim
+                            ? ports.inheritReservation(false)
+                                    .map(new Evidence.Claims(ports.epochInRedis(), 0, doubted, false))
+                            : Future.join(read, epochInTier)
+                                    .compose(both -> ports.restore())
+                                    .compose(whole -> ports.inheritReservation(whole)
+                                            .map(written -> new Evidence.Claims(
+                                                    ports.epochInRedis(), epochInTier.result(), doubted, whole))));
         });
     }
 
@@ -68,7 +82,7 @@ public final class Succession {
      * Redis is asked between the look at the tier's owner and the claim, and answers only while the shard is ours. So a server that was paused
      * during its start can't outbid its successor.
      */
-    private static Future<Long> claimTier(Ports ports) {
+    static Future<Long> claimTier(Ports ports) {
         return ports.seeTierOwner()
                 .compose(seen -> ports.redisHasStreams()
                         .compose(used -> ports.claimTier(used).map(seen)));

@@ -5,6 +5,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.shared.QueueSuccession;
 import dev.tidemark.archive.shared.SharedFiles;
+import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
@@ -16,6 +17,9 @@ import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.interim.EndTable;
+import dev.tidemark.shard.interim.Interim;
+import dev.tidemark.shard.interim.Voucher;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.ShardRecords;
 import dev.tidemark.tier.StopMark;
@@ -25,6 +29,7 @@ import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,6 +57,15 @@ public final class TakeOver {
     /** All owners of a shard give its shared queue the same generation, so that a tier never has two. */
     private static final Generation QUEUE = new Generation(1);
 
+    /** Longest wait for the claim in the tier, if an interim owner could serve. */
+    private static final long TIER_PATIENCE_MS = 1_000;
+
+    /** Most streams whose archives are fetched while clients wait, if an interim owner could serve. */
+    private static final int FETCHED_MAX = 100;
+
+    /** Idle streams that take as long to fetch as one that may have a folder. */
+    private static final int IDLE_PER_FOLDER = 20;
+
     private final Vertx vertx;
     private final ShardOptions options;
     private final long epoch;
@@ -60,6 +76,12 @@ public final class TakeOver {
     private volatile @Nullable Restore restore;
     private volatile @Nullable Archive archive;
     private volatile @Nullable RedisLiveLog connected;
+
+    /** The shared queue, if the preparation has read it. */
+    private volatile SharedFiles.@Nullable Opened early;
+
+    private volatile @Nullable Claiming claimed;
+    private volatile boolean followsInterim;
 
     /** @param epoch number of this owner */
     public TakeOver(Vertx vertx, ShardOptions options, long epoch, StartSteps steps, Clock clock) {
@@ -73,8 +95,11 @@ public final class TakeOver {
     /**
      * Copies and opens the streams while another owner still serves them, and changes nothing that others see. {@link #open} then copies
      * only those that have changed in the tier.
+     *
+     * @param ofInterim true if that owner is an interim one, which changes nothing there
      */
-    public Future<Void> prepare(DataDirectory data) {
+    public Future<Void> prepare(DataDirectory data, boolean ofInterim) {
+        followsInterim = ofInterim;
         return TierStart.onWorker(vertx, () -> {
                     TierOwner owner = owner(data);
                     if (owner.newest().isEmpty()) {
@@ -82,6 +107,7 @@ public final class TakeOver {
                     }
                     copy(data, owner, UnaryOperator.identity());
                     Objects.requireNonNull(restore).open(archive(data));
+                    early = ofInterim && hasQueue() ? queue(data) : null;
                     return owner;
                 })
                 .compose(copied -> {
@@ -97,11 +123,23 @@ public final class TakeOver {
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
     public Future<ShardState> open(DataDirectory data, boolean doubted, FormatGate formats) {
-        Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)));
+        Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)), doubted);
+        claimed = claiming;
         return Succession.run(claiming, doubted)
                 .compose(steps::unlessStopping)
                 .compose(claims -> vertx.executeBlocking(() -> {
                     StreamRecords records = new StreamRecords(data.archive());
+                    if (claiming.interim != null) {
+                        return new ShardState.Found(
+                                data,
+                                claiming.live.result(),
+                                records,
+                                new StreamRecords.Listing(List.of(), List.of(), List.of(), List.of()),
+                                archive(data),
+                                null,
+                                claims,
+                                new ShardState.Young(SharedQueue.none(), List.of(), Set.of(), Position.ZERO));
+                    }
                     ShardState.Young young = Objects.requireNonNull(claiming.young);
                     return new ShardState.Found(
                             data,
@@ -114,7 +152,26 @@ public final class TakeOver {
                             claims,
                             young);
                 }))
-                .map(found -> new SharedState(vertx, found, formats));
+                .map(found -> new SharedState(vertx, found, formats, epoch, claiming.interim));
+    }
+
+    /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */
+    public Future<?> claimTier() {
+        Claiming claiming = Objects.requireNonNull(claimed);
+        if (claiming.tierClaim.failed()) {
+            claiming.tierClaim = Succession.claimTier(claiming);
+        }
+        return claiming.tierClaim;
+    }
+
+    private boolean hasQueue() {
+        return Objects.requireNonNull(restore).records().stream()
+                .anyMatch(record -> record.id().name().isShared());
+    }
+
+    private SharedFiles.Opened queue(DataDirectory data) throws IOException {
+        return new SharedFiles(data, new StreamRecords(data.archive()), archive(data))
+                .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), OnDisk.writer(vertx));
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
@@ -170,7 +227,17 @@ public final class TakeOver {
         private volatile @Nullable StopMark mark;
         private volatile ShardState.@Nullable Young young;
 
-        Claiming(DataDirectory data, RedisLiveLog liveLog) {
+        private final boolean doubted;
+        private volatile Future<Boolean> vouched = notAsked();
+
+        /** Empty if this owner won't be an interim one. */
+        private volatile Future<Map<String, String>> ends = notAsked();
+
+        private volatile Future<?> tierClaim = notAsked();
+        private volatile @Nullable Interim interim;
+
+        Claiming(DataDirectory data, RedisLiveLog liveLog, boolean doubted) {
+            this.doubted = doubted;
             this.data = data;
             this.liveLog = liveLog;
         }
@@ -200,13 +267,42 @@ public final class TakeOver {
             Future<Collection<String>> tombstones = liveLog.tombstones();
             known = Future.all(registered, tombstones)
                     .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
-            return Future.join(known, reserved);
+            vouched = doubted
+                    ? Future.succeededFuture(false)
+                    : new Voucher(liveLog.ends(), epoch).inherit(epochInRedis());
+            ends = isPrepared()
+                    ? Future.succeededFuture(Map.of())
+                    : liveLog.ends().all();
+            return Future.join(known, reserved, vouched, ends);
+        }
+
+        /** A shared queue changes all the time, so its copy is outdated unless nobody uploads. */
+        private boolean isPrepared() {
+            return connected != null && (followsInterim || !hasQueue());
+        }
+
+        @Override
+        public Future<Boolean> isInterim(Future<?> claim) {
+            tierClaim = claim;
+            if (isPrepared() || !vouched.result() || reserved.result().isEmpty()) {
+                return Future.succeededFuture(false);
+            }
+            boolean isLarge = known.result().size() + ends.result().size() / IDLE_PER_FOLDER > FETCHED_MAX;
+            Future<?> soon = isLarge
+                    ? Future.failedFuture("too many streams")
+                    : claim.timeout(TIER_PATIENCE_MS, TimeUnit.MILLISECONDS);
+            return soon.map(false)
+                    .recover(late -> vertx.executeBlocking(() -> {
+                        interim = new Interim(
+                                new EndTable(ends.result(), known.result().values()), liveLog, liveLog);
+                        return true;
+                    }));
         }
 
         @Override
         public Future<Long> seeTierOwner() {
             owner = vertx.executeBlocking(() -> owner(data));
-            return owner.compose(ours -> vertx.executeBlocking(() -> {
+            return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
                 return ours.newestShardEpoch();
             }));
@@ -214,12 +310,14 @@ public final class TakeOver {
 
         @Override
         public Future<Boolean> redisHasStreams() {
-            return liveLog.registered().map(registered -> !registered.isEmpty());
+            return liveLog.registered()
+                    .compose(registered ->
+                            registered.isEmpty() ? ends.map(idle -> !idle.isEmpty()) : Future.succeededFuture(true));
         }
 
         @Override
         public Future<?> claimTier(boolean mustBeUsed) {
-            return vertx.executeBlocking(() -> {
+            return TierStart.onWorker(vertx, () -> {
                 if (mustBeUsed && seen.isEmpty()) {
                     throw noTier();
                 }
@@ -233,7 +331,7 @@ public final class TakeOver {
             return TierStart.onWorker(vertx, () -> {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
-                young = addRest(data, records);
+                young = addRest(data, records, vouched.result());
                 mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;
             });
@@ -299,17 +397,27 @@ public final class TakeOver {
     }
 
     /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
-    private ShardState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
+    private ShardState.Young addRest(DataDirectory data, ShardRecords known, boolean isVouched) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive());
-        SharedFiles.Opened shared = new SharedFiles(data, folders, archive(data))
-                .open(restored, QUEUE, options.young(), OnDisk.writer(vertx));
-        shared.queue()
-                .admit(restored.stream().anyMatch(record -> record.id().name().isShared()));
+        SharedFiles.Opened read = early;
+        // The index is gone if the queue was written anew.
+        SharedFiles.Opened shared = read != null
+                        && Files.exists(Archive.folderOf(
+                                data.archive(), read.own().get(1).id()))
+                ? read
+                : queue(data);
+        shared.queue().admit(hasQueue());
         QueueSuccession queue = new QueueSuccession(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
+        Predicate<StreamId> isRestored = stream -> withFolders.contains(stream) || queue.knows(stream);
+        // Only a Redis in doubt can name streams whose tombstones are in the tier.
         List<StreamRecord> rest = new ArrayList<>(
-                known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), url().open()));
+                isVouched
+                        ? known.all().stream()
+                                .filter(record -> !isRestored.test(record.id()))
+                                .toList()
+                        : known.rest(isRestored, url().open()));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);
         queue.catchUp(rest, options.streams().defaults()).forEach(folders::create);
         // The claims tell whether Redis has lost data, so Redis needn't name the queue.

@@ -182,8 +182,9 @@ public final class TierSync {
         return new TierStop(vertx, shard, tier, () -> uploadAll(true));
     }
 
-    public ArchiveReader over(ArchiveReader local, LiveStream stream) {
-        return tier.over(local, stream.id(), stream.stripes(), () -> safe.of(stream.id()));
+    /** @param shown the highest watermark for the clients of a cluster */
+    public ArchiveReader over(ArchiveReader local, LiveStream stream, SafeMark shown) {
+        return tier.over(local, stream.id(), stream.stripes(), () -> shown.of(stream.id()));
     }
 
     /** See {@link Tier#size}. */

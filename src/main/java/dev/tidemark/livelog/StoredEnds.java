@@ -1,0 +1,40 @@
+package dev.tidemark.livelog;
+
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import io.vertx.core.Future;
+import java.util.Map;
+
+/**
+ * The table in which a cluster's shard keeps the ends of its streams, by name. The table also has a <b>voucher</b>, a text that tells whether
+ * it can be trusted. Any thread; futures complete on the caller's context.
+ */
+public interface StoredEnds {
+
+    /**
+     * Stores an end, unless the table has a later one of the same owner.
+     *
+     * @param text begins with the owner's epoch and a rising number, each followed by a blank, and has the stream's description
+     */
+    Future<Void> write(StreamName stream, String text);
+
+    /** Removes the end of this incarnation. A deletion of its keys does that too. */
+    Future<Void> drop(StreamId stream);
+
+    Future<Map<String, String>> all();
+
+    /** Empty if there is none. */
+    Future<String> voucher();
+
+    /** Empties the table, and gives it a voucher. */
+    Future<Void> clear(String voucher);
+
+    /** Does nothing if the table has another voucher than the expected one. */
+    Future<Void> replaceVoucher(String expected, String next);
+
+    /** A word that changes when Redis restarts or another one takes its place; empty if Redis doesn't tell. */
+    Future<String> history();
+
+    /** The registry's descriptions, by name. */
+    Future<Map<String, String>> registered();
+}

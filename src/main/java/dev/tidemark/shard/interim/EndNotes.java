@@ -1,0 +1,267 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.StoredEnds;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Turns;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the ends of a shard's streams in Redis. An end is written after each upload, and S counts for trims only from then on. So Redis has all
+ * events above each end, and a stream without an end has all its events there. Any thread.
+ */
+public final class EndNotes {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EndNotes.class);
+
+    /** Ends that are written at a time, apart from those that somebody waits for. */
+    private static final int AT_ONCE = 16;
+
+    /** Time in which a creation or a deletion under way has ended. */
+    private static final long SETTLED_MS = 1_000;
+
+    /** The shard around the notes. */
+    public interface Ports {
+
+        @Nullable
+        KeeperStream find(StreamName name);
+
+        Iterator<String> youngNames();
+
+        /** A live view of all streams but the idle ones. */
+        Collection<KeeperStream> awake();
+
+        Future<StreamEnd> endOf(KeeperStream stream);
+
+        /** S as the tier has it. */
+        Position copied(StreamId stream);
+
+        /** Says that more of a stream may be trimmed. */
+        void noted(KeeperStream stream);
+
+        Future<?> pause(long ms);
+    }
+
+    /**
+     * @param written S in the newest end that Redis has confirmed
+     * @param tried the same if writes that have failed count too
+     */
+    private record Marks(Position written, Position tried) {
+
+        Marks and(Marks other) {
+            return new Marks(Position.max(written, other.written), Position.max(tried, other.tried));
+        }
+    }
+
+    private final StoredEnds table;
+    private final long epoch;
+    private final Ports shard;
+    private final CallerContext callers;
+    private final Turns<StreamId> turns;
+    private final AtomicLong numbers = new AtomicLong();
+
+    /** Only of streams that are awake. */
+    private final Map<StreamId, Marks> marks = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final Set<KeeperStream> due = new LinkedHashSet<>();
+    private int writing;
+
+    public EndNotes(StoredEnds table, long epoch, Ports shard, CallerContext callers) {
+        this.table = table;
+        this.epoch = epoch;
+        this.shard = shard;
+        this.callers = callers;
+        turns = new Turns<>(callers);
+    }
+
+    /** The mark above which nothing is trimmed. */
+    public Position trimmable(StreamId stream) {
+        Marks known = marks.get(stream);
+        return known == null ? Position.ZERO : Position.min(known.written, shard.copied(stream));
+    }
+
+    /** The highest watermark for clients: the one that an interim owner would show, unless Redis is away. */
+    public Position shown(StreamId stream) {
+        Marks known = marks.get(stream);
+        return Position.min(known == null ? Position.MAX : known.tried, shard.copied(stream));
+    }
+
+    // ---- one stream
+
+    /** Has the end written soon, if the tier has more of the stream than that tells. */
+    public void copied(KeeperStream stream) {
+        if (isBehind(stream)) {
+            synchronized (this) {
+                due.add(stream);
+            }
+            writeDue();
+        }
+    }
+
+    private boolean isBehind(KeeperStream stream) {
+        return !stream.isDeleted()
+                && !stream.isIdle()
+                && shard.copied(stream.id()).isAfter(trimmable(stream.id()));
+    }
+
+    /** Writes some of the ends that are due. After a failure, the next call tries again. */
+    public void writeDue() {
+        for (KeeperStream next = takeDue(); next != null; next = takeDue()) {
+            KeeperStream stream = next;
+            catchUp(stream).onComplete(written -> {
+                synchronized (this) {
+                    writing--;
+                    if (written.failed() && isBehind(stream)) {
+                        due.add(stream);
+                    }
+                }
+                if (written.succeeded()) {
+                    writeDue();
+                } else {
+                    LOG.debug(
+                            "the end of {} is written later: {}",
+                            stream.id(),
+                            written.cause().getMessage());
+                }
+            });
+        }
+    }
+
+    private synchronized @Nullable KeeperStream takeDue() {
+        if (writing >= AT_ONCE || due.isEmpty()) {
+            return null;
+        }
+        KeeperStream next = due.iterator().next();
+        due.remove(next);
+        writing++;
+        return next;
+    }
+
+    /** Writes the end now, if the tier has more of the stream than that tells. */
+    public Future<Void> catchUp(KeeperStream stream) {
+        // The pause keeps a long line of such calls off the stack.
+        return turns.run(
+                stream.id(),
+                () -> isBehind(stream) ? write(stream, false) : shard.pause(0).mapEmpty());
+    }
+
+    /** Writes the end of a stream that is about to lose its keys. */
+    public Future<Void> rest(KeeperStream stream) {
+        return turns.run(stream.id(), () -> write(stream, true));
+    }
+
+    private Future<Void> write(KeeperStream stream, boolean rests) {
+        StreamId id = stream.id();
+        Position copied = shard.copied(id);
+        long number = numbers.incrementAndGet();
+        return shard.endOf(stream)
+                .compose(end -> {
+                    boolean isIdle = rests || stream.isIdle() || stream.isUnopened();
+                    return table.write(
+                            id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
+                })
+                .transform(written -> {
+                    marks.merge(id, new Marks(written.succeeded() ? copied : Position.ZERO, copied), Marks::and);
+                    if (stream.isDeleted() || stream.isIdle()) {
+                        marks.remove(id);
+                    }
+                    if (stream.isDeleted()) {
+                        // The deletion may have come first.
+                        return table.drop(id);
+                    }
+                    shard.noted(stream);
+                    return written.succeeded() ? Future.succeededFuture() : Future.failedFuture(written.cause());
+                });
+    }
+
+    /** Tells of a stream that may be deleted. */
+    public void changed(KeeperStream stream) {
+        if (stream.isDeleted()) {
+            marks.remove(stream.id());
+        }
+    }
+
+    // ---- all streams
+
+    /** Writes all ends anew, if the next owner couldn't trust them. One call at a time. */
+    public Future<Void> vouch() {
+        // A stream that moves is awake before it leaves the young ones, so those come first.
+        return new Voucher(table, epoch)
+                .renew(
+                        this::checkRegistry,
+                        () -> writeAll(shard.youngNames())
+                                .compose(young -> writeAll(shard.awake().stream()
+                                        .filter(stream -> !stream.mayBecomeIdle())
+                                        .map(stream -> stream.name().value())
+                                        .iterator())));
+    }
+
+    /** A Redis that came back older names deleted streams again. Only the tier could tell the next owner. */
+    private Future<Void> checkRegistry() {
+        return strangers()
+                .compose(first -> first.isEmpty()
+                        ? Future.succeededFuture()
+                        : shard.pause(SETTLED_MS)
+                                .compose(passed -> strangers())
+                                .compose(second -> Collections.disjoint(first, second)
+                                        ? Future.succeededFuture()
+                                        : Future.failedFuture("Redis names streams that are deleted")));
+    }
+
+    private Future<Set<StreamId>> strangers() {
+        return table.registered()
+                .map(all -> all.entrySet().stream()
+                        .map(entry -> RecordText.described(entry.getKey(), entry.getValue()))
+                        .filter(Objects::nonNull)
+                        .map(StreamRecord::id)
+                        .filter(id -> {
+                            KeeperStream ours = shard.find(id.name());
+                            return ours == null || !ours.id().equals(id);
+                        })
+                        .collect(Collectors.toSet()));
+    }
+
+    private Future<Void> writeAll(Iterator<String> names) {
+        Promise<Void> done = callers.promise();
+        writeAll(names, done);
+        return done.future();
+    }
+
+    private void writeAll(Iterator<String> left, Promise<Void> done) {
+        List<Future<Void>> some = new ArrayList<>();
+        while (some.size() < AT_ONCE && left.hasNext()) {
+            KeeperStream stream = shard.find(new StreamName(left.next()));
+            if (stream != null) {
+                some.add(turns.run(stream.id(), () -> write(stream, false)));
+            }
+        }
+        if (some.isEmpty()) {
+            done.complete();
+        } else {
+            Future.join(some).onComplete(written -> writeAll(left, done), done::fail);
+        }
+    }
+}

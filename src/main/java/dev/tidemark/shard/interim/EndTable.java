@@ -1,0 +1,143 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.StreamEnd;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/** The streams of a shard as Redis had them at a take-over. An idle stream stays a text until somebody asks for it. Any thread. */
+public final class EndTable implements YoungStreams {
+
+    private final NavigableMap<String, String> idle = new ConcurrentSkipListMap<>();
+
+    /** The ends of all other streams that have one. */
+    private final Map<StreamId, EndText> ends = new ConcurrentHashMap<>();
+
+    private final List<StreamRecord> awake = new ArrayList<>();
+
+    /**
+     * @param texts the stored ends, by name
+     * @param known the registry's records, and the tombstones
+     * @throws IllegalArgumentException if the end of a stream that is awake can't be read
+     */
+    public EndTable(Map<String, String> texts, Collection<StreamRecord> known) {
+        Map<String, String> others = new HashMap<>(texts);
+        for (StreamRecord record : known) {
+            String name = record.id().name().value();
+            EndText end = texts.containsKey(name) ? EndText.parse(name, texts.get(name)) : null;
+            boolean isItsOwn = end != null && end.record().id().equals(record.id());
+            if (isItsOwn || !record.deleted()) {
+                others.remove(name);
+            }
+            if (end != null && isItsOwn && !record.deleted()) {
+                add(end, end.record().revision() > record.revision() ? end.record() : record);
+            } else if (!record.deleted()) {
+                awake.add(record);
+            }
+        }
+        others.forEach((name, text) -> {
+            if (EndText.isIdle(text)) {
+                idle.put(name, text);
+            } else {
+                // Redis has lost this stream from its registry.
+                EndText end = EndText.parse(name, text);
+                add(end, end.record());
+            }
+        });
+    }
+
+    private void add(EndText end, StreamRecord present) {
+        ends.put(present.id(), end);
+        awake.add(present);
+    }
+
+    /** The streams that weren't idle. */
+    public List<StreamRecord> awake() {
+        return Collections.unmodifiableList(awake);
+    }
+
+    /** Null if a stream has none. */
+    @Nullable
+    EndText of(StreamId stream) {
+        EndText known = ends.get(stream);
+        EndText end = known == null ? idle(stream.name()) : known;
+        return end != null && end.record().id().equals(stream) ? end : null;
+    }
+
+    private @Nullable EndText idle(StreamName name) {
+        String text = idle.get(name.value());
+        try {
+            return text == null ? null : EndText.parse(name.value(), text);
+        } catch (IllegalArgumentException damaged) {
+            throw Interim.needsTier(name).causedBy(damaged);
+        }
+    }
+
+    /** Saves later look-ups the parsing. */
+    void woke(EndText end) {
+        ends.putIfAbsent(end.record().id(), end);
+    }
+
+    void remove(StreamId stream) {
+        if (has(stream)) {
+            idle.remove(stream.name().value());
+        }
+    }
+
+    @Override
+    public @Nullable Young find(StreamName name) {
+        EndText found = idle(name);
+        if (found == null) {
+            return null;
+        }
+        StreamEnd end = found.end();
+        Position last = end.count().watermark();
+        boolean isDoubted =
+                end.count().lost() > 0 || end.stripes().get(0).archived().once().isAfter(last);
+        return new Young(
+                found.record(),
+                last,
+                end.finish(),
+                isDoubted,
+                (int) end.figures().bytes(),
+                Long.MAX_VALUE);
+    }
+
+    @Override
+    public boolean has(StreamId stream) {
+        return idle.getOrDefault(stream.name().value(), "")
+                .contains('"' + stream.generation().toString() + '"');
+    }
+
+    @Override
+    public int count() {
+        return idle.size();
+    }
+
+    @Override
+    public Iterator<String> namesFrom(String first) {
+        return idle.tailMap(first).keySet().iterator();
+    }
+
+    /** The next owner wakes the streams whose time has come. */
+    @Override
+    public void dueAt(StreamName name, long atMs) {}
+
+    @Override
+    public @Nullable StreamName takeDue(long nowMs) {
+        return null;
+    }
+}

@@ -1,0 +1,181 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.archive.format.ProducerCheckpoint;
+import dev.tidemark.archive.shared.Fields;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.ArchivedState.Archived;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream's end as Redis has it. A change of this layout needs another {@link Voucher#LAYOUT}.
+ *
+ * <pre>
+ *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
+ *   bytes:    S | W | missing | finish? | earliest | events | bytes | removed gaps | stripes            (as {@link Fields})
+ *   stripe:   its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
+ * </pre>
+ *
+ * A list has its length in front, and a part that may be missing counts as a list.
+ *
+ * @param isIdle true if the stream has no keys in Redis, unless the registry names it
+ * @param copied S
+ */
+public record EndText(StreamRecord record, boolean isIdle, Position copied, StreamEnd end) {
+
+    /** Most bytes of all requests of producers. More would make each upload dear. */
+    static final int REQUESTS_BYTES_MAX = 256 << 10;
+
+    /** @param number rises with each text of an owner */
+    public String format(long epoch, long number) {
+        Fields to = new Fields()
+                .position(copied)
+                .position(end.count().watermark())
+                .number(end.count().missing());
+        maybe(to, end.finish(), finish -> to.position(finish.id()).text(finish.reason()));
+        StreamEnd.Figures figures = end.figures();
+        to.position(figures.earliest()).number(figures.events()).number(figures.bytes());
+        each(to, figures.removed(), gap -> write(to, gap));
+        to.number(end.stripes().size());
+        for (int i = 0; i < end.stripes().size(); i++) {
+            write(to, end.count().of(i), end.stripes().get(i));
+        }
+        return epoch + " " + number + (isIdle ? " i " : " a ")
+                + Base64.getEncoder().encodeToString(to.end()) + " " + RecordText.description(record);
+    }
+
+    private void write(Fields to, StripeCount count, StreamEnd.Stripe stripe) {
+        to.number(count.lastOrdinal())
+                .number(count.uncounted())
+                .number(count.events())
+                .number(count.lost())
+                .number(count.voided());
+        Archived archived = stripe.archived();
+        to.number(archived.lastOrdinal()).number(archived.endOrdinal());
+        each(to, archived.open(), open -> to.number(open.first()).number(open.last()));
+        to.position(archived.openAfter());
+        maybe(to, archived.untold(), gap -> write(to, gap));
+        to.position(archived.once());
+        List<StoredRequest> requests = stripe.requests();
+        byte[] encoded = requests == null ? null : ProducerCheckpoint.encode(requests);
+        maybe(
+                to,
+                encoded == null
+                                || encoded.length
+                                        > REQUESTS_BYTES_MAX / end.stripes().size()
+                        ? null
+                        : encoded,
+                to::bytes);
+    }
+
+    private static void write(Fields to, Gap gap) {
+        to.position(gap.from()).position(gap.to()).text(gap.reason().name()).number(gap.events());
+    }
+
+    private static <T> void each(Fields to, List<T> all, Consumer<T> write) {
+        to.number(all.size());
+        all.forEach(write);
+    }
+
+    private static <T> void maybe(Fields to, @Nullable T one, Consumer<T> write) {
+        each(to, one == null ? List.of() : List.of(one), write);
+    }
+
+    /** Tells {@link #isIdle} without reading the rest. */
+    static boolean isIdle(String text) {
+        return text.startsWith(" i ", text.indexOf(' ', text.indexOf(' ') + 1));
+    }
+
+    /** @throws IllegalArgumentException if the text has another form */
+    public static EndText parse(String name, String text) {
+        String[] parts = text.split(" ", 5);
+        StreamRecord record = parts.length < 5 ? null : RecordText.described(name, parts[4]);
+        if (record == null) {
+            throw new IllegalArgumentException("it has no record");
+        }
+        try {
+            ByteBuffer from = ByteBuffer.wrap(Base64.getDecoder().decode(parts[3]));
+            EndText read = new EndText(record, isIdle(text), Fields.position(from), end(from));
+            if (from.hasRemaining() || read.end.stripes().size() != record.stripes()) {
+                throw new IllegalArgumentException("it doesn't fit its record");
+            }
+            return read;
+        } catch (BufferUnderflowException | NegativeArraySizeException | Problem e) {
+            throw new IllegalArgumentException("it is damaged", e);
+        }
+    }
+
+    private static StreamEnd end(ByteBuffer from) {
+        Position watermark = Fields.position(from);
+        long missing = Fields.number(from);
+        Finish finish = maybe(from, () -> new Finish(Fields.position(from), Fields.text(from)));
+        StreamEnd.Figures figures = new StreamEnd.Figures(
+                Fields.position(from), Fields.number(from), Fields.number(from), list(from, () -> gap(from)));
+        List<StripeCount> counts = new ArrayList<>();
+        List<StreamEnd.Stripe> stripes = list(from, () -> {
+            counts.add(new StripeCount(
+                    Fields.number(from),
+                    Fields.number(from),
+                    Fields.number(from),
+                    Fields.number(from),
+                    Fields.number(from)));
+            return stripe(from, watermark);
+        });
+        Map<Integer, StripeCount> used = IntStream.range(0, counts.size())
+                .boxed()
+                .filter(stripe -> !counts.get(stripe).equals(StripeCount.NONE))
+                .collect(Collectors.toMap(stripe -> stripe, counts::get));
+        return new StreamEnd(stripes, finish, new ArchiveCount(watermark, used, missing), figures);
+    }
+
+    private static StreamEnd.Stripe stripe(ByteBuffer from, Position watermark) {
+        Archived archived = new Archived(
+                watermark,
+                Fields.number(from),
+                Fields.number(from),
+                list(from, () -> new OrdinalRange(Fields.number(from), Fields.number(from))),
+                Fields.position(from),
+                maybe(from, () -> gap(from)),
+                Fields.position(from));
+        return new StreamEnd.Stripe(archived, maybe(from, () -> ProducerCheckpoint.decode(Fields.bytes(from))));
+    }
+
+    private static Gap gap(ByteBuffer from) {
+        return new Gap(
+                Fields.position(from),
+                Fields.position(from),
+                Gap.Reason.valueOf(Fields.text(from)),
+                Fields.number(from));
+    }
+
+    private static <T> List<T> list(ByteBuffer from, Supplier<T> read) {
+        List<T> all = new ArrayList<>();
+        for (long left = Fields.number(from); left > 0; left--) {
+            all.add(read.get());
+        }
+        return all;
+    }
+
+    private static <T> @Nullable T maybe(ByteBuffer from, Supplier<T> read) {
+        return list(from, read).stream().findFirst().orElse(null);
+    }
+}

@@ -1,0 +1,109 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.StreamCheck;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.StreamEnd;
+import java.util.List;
+
+/**
+ * An archive of which only the end is here. A read that may need any of its events fails, because an error is not data.
+ *
+ * @param copied S
+ */
+record FarArchive(StreamId stream, Position copied, StreamEnd end) implements ArchiveReader {
+
+    @Override
+    public Position watermark() {
+        return end.count().watermark();
+    }
+
+    @Override
+    public Position shownWatermark() {
+        return Position.min(copied, watermark());
+    }
+
+    @Override
+    public Position readableThrough() {
+        return watermark();
+    }
+
+    @Override
+    public Position earliest() {
+        return end.figures().earliest();
+    }
+
+    @Override
+    public long events() {
+        return end.figures().events();
+    }
+
+    @Override
+    public List<Gap> removed() {
+        return end.figures().removed();
+    }
+
+    @Override
+    public long newestFileBytes() {
+        return bytes();
+    }
+
+    @Override
+    public long bytes() {
+        return end.figures().bytes();
+    }
+
+    @Override
+    public ArchiveCount count() {
+        return end.count();
+    }
+
+    @Override
+    public void open() {}
+
+    @Override
+    public boolean isFar(Position after) {
+        return after.isBefore(watermark());
+    }
+
+    @Override
+    public boolean isFar(Position before, Position from) {
+        return !watermark().equals(Position.ZERO)
+                && !from.isAfter(watermark())
+                && (before.isAfter(earliest()) || !removed().isEmpty() || count().lost() > 0);
+    }
+
+    @Override
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+        return page(isFar(after));
+    }
+
+    @Override
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        return page(isFar(before, from));
+    }
+
+    private ArchivePage page(boolean isFar) {
+        if (isFar) {
+            throw Interim.needsTier(stream.name());
+        }
+        return new ArchivePage(
+                new ChunkBuilder(stream.generation(), end.stripes().size() == 1 ? 0 : -1).view(), List.of(), false);
+    }
+
+    @Override
+    public StreamCheck check() {
+        throw Interim.needsTier(stream.name());
+    }
+
+    @Override
+    public ArchiveCopy copy(Position after) {
+        throw Interim.needsTier(stream.name());
+    }
+}

@@ -1,0 +1,146 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.id.OrdinalSet;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.livelog.LiveLogAdmin;
+import dev.tidemark.livelog.LiveLogReader;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands for the disk of an owner that serves from Redis alone. Such an owner folds, uploads and trims nothing, and stores records only in
+ * Redis. So the next owner finds the tier as the one before has left it, and learns the rest as after any kill. Any thread.
+ */
+public final class Interim implements ArchivedState, RecordStore {
+
+    public final EndTable table;
+    private final LiveLogReader reader;
+    private final LiveLogAdmin admin;
+
+    public Interim(EndTable table, LiveLogReader reader, LiveLogAdmin admin) {
+        this.table = table;
+        this.reader = reader;
+        this.admin = admin;
+    }
+
+    /** The answer to a request that needs the archive. */
+    public static Problem needsTier(StreamName stream) {
+        return new Problem(
+                Problem.Kind.UNAVAILABLE,
+                "the shard of stream '" + stream
+                        + "' has a new owner, which hasn't got the archive from object storage yet; try again soon");
+    }
+
+    /** The archive for readers. */
+    public ArchiveReader archive(LiveStream stream) {
+        EndText found = table.of(stream.id());
+        return new FarArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end(stream, found));
+    }
+
+    private static StreamEnd end(LiveStream stream, @Nullable EndText found) {
+        return found == null ? StreamEnd.empty(stream.stripes()) : found.end();
+    }
+
+    // ---- for keepers
+
+    /** Refuses a stream that may lack events, because the tier may have those. */
+    @Override
+    public Future<Archived> recover(LiveStream stream, int stripe) {
+        EndText found = table.of(stream.id());
+        Optional.ofNullable(found).ifPresent(table::woke);
+        Archived archived = end(stream, found).stripes().get(stripe).archived();
+        return reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1)
+                .compose(above -> archived.once().isAfter(archived.watermark())
+                                || (!above.events().isEmpty()
+                                        && !follows(archived, above.events().get(0)))
+                        ? Future.failedFuture(needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
+                        : Future.succeededFuture(archived));
+    }
+
+    private static boolean follows(Archived archived, Event next) {
+        OrdinalSet known = OrdinalSet.through(archived.lastOrdinal());
+        known.addAll(next.voided());
+        return known.through() + 1 >= next.ordinal();
+    }
+
+    @Override
+    public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
+        List<StoredRequest> requests =
+                end(stream, table.of(stream.id())).stripes().get(stripe).requests();
+        return requests == null ? Future.failedFuture(needsTier(stream.name())) : Future.succeededFuture(requests);
+    }
+
+    /** Only a finish is known, and keepers look for nothing else. */
+    @Override
+    public Future<@Nullable Event> newest(LiveStream stream) {
+        StreamEnd end = end(stream, table.of(stream.id()));
+        Finish finish = end.finish();
+        if (finish == null) {
+            return Future.succeededFuture();
+        }
+        byte[] payload = Finish.payload(finish.reason());
+        ChunkBuilder one = new ChunkBuilder(stream.id().generation(), 0);
+        one.add(
+                0,
+                finish.id(),
+                finish.id(),
+                end.count().lastOrdinal(0),
+                Event.NO_TIME,
+                false,
+                Finish.STORED_TYPE,
+                null,
+                payload,
+                0,
+                payload.length);
+        return Future.<@Nullable Event>succeededFuture(one.seal().event(0));
+    }
+
+    // ---- records; Redis has each change and each tombstone already
+
+    @Override
+    public Future<Void> create(CatalogEntry stream) {
+        StreamRecord record = stream.record();
+        return admin.create(record.id(), record.stripes(), RecordText.description(record))
+                .recover(failure ->
+                        remove(record).compose(undone -> Future.failedFuture(ArchiveStreamStore.asProblem(failure))));
+    }
+
+    @Override
+    public Future<Void> replace(StreamRecord record) {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
+        return Future.failedFuture("a shard has no adopted streams");
+    }
+
+    @Override
+    public Future<Void> bury(StreamRecord record) {
+        table.remove(record.id());
+        return Future.succeededFuture();
+    }
+
+    /** After a failure, the next owner removes the rest. */
+    @Override
+    public Future<Void> remove(StreamRecord record) {
+        return admin.delete(record.id(), record.stripes()).otherwiseEmpty();
+    }
+}
