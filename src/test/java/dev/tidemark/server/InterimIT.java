@@ -249,8 +249,8 @@ class InterimIT {
         takeTierAway();
         redis.kill();
         first.kill();
-        running.add(RedisProcess.start(
-                redis.directory(), redis.port(), "--appendonly", "yes", "--appendfsync", "always"));
+        running.add(
+                RedisProcess.start(redis.directory(), redis.port(), "--appendonly", "yes", "--appendfsync", "always"));
 
         await(() -> second.log().stream().anyMatch(line -> line.contains("didn't start under epoch")));
         assertTrue(second.log().stream().noneMatch(line -> line.contains("Redis alone serves")));

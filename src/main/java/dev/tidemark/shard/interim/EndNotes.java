@@ -80,6 +80,7 @@ public final class EndNotes {
     private final Ports shard;
     private final CallerContext callers;
     private final Turns<StreamId> turns;
+    private final Voucher voucher;
     private final AtomicLong numbers = new AtomicLong();
 
     /** Only of streams that are awake. */
@@ -95,6 +96,7 @@ public final class EndNotes {
         this.shard = shard;
         this.callers = callers;
         turns = new Turns<>(callers);
+        voucher = new Voucher(table, epoch);
     }
 
     /** The mark above which nothing is trimmed. */
@@ -209,14 +211,13 @@ public final class EndNotes {
     /** Writes all ends anew, if the next owner couldn't trust them. One call at a time. */
     public Future<Void> vouch() {
         // A stream that moves is awake before it leaves the young ones, so those come first.
-        return new Voucher(table, epoch)
-                .renew(
-                        this::checkRegistry,
-                        () -> writeAll(shard.youngNames())
-                                .compose(young -> writeAll(shard.awake().stream()
-                                        .filter(stream -> !stream.mayBecomeIdle())
-                                        .map(stream -> stream.name().value())
-                                        .iterator())));
+        return voucher.renew(
+                this::checkRegistry,
+                () -> writeAll(shard.youngNames())
+                        .compose(young -> writeAll(shard.awake().stream()
+                                .filter(stream -> !stream.mayBecomeIdle())
+                                .map(stream -> stream.name().value())
+                                .iterator())));
     }
 
     /** A Redis that came back older names deleted streams again. Only the tier could tell the next owner. */

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /**
  * An owner's word that Redis has the end of each stream whose events it may lack. The word counts only for the next owner, and only as long as
  * Redis is the same: a Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no voucher of its epoch.
- * Any thread.
+ * One context.
  */
 public final class Voucher {
 
@@ -17,13 +17,17 @@ public final class Voucher {
     private final StoredEnds table;
     private final long epoch;
 
+    /** Number of renewals that Redis has confirmed. A voucher with fewer comes from a copy of Redis's keys. */
+    private long renewals;
+
     public Voucher(StoredEnds table, long epoch) {
         this.table = table;
         this.epoch = epoch;
     }
 
-    private static String text(long epoch, String history) {
-        return LAYOUT + " " + epoch + " " + history;
+    /** The beginning of a voucher. The number of renewals follows. */
+    private static String head(long epoch, String history) {
+        return LAYOUT + " " + epoch + " " + history + " ";
     }
 
     /**
@@ -35,30 +39,37 @@ public final class Voucher {
     public Future<Boolean> inherit(long claimBefore) {
         Future<String> history = table.history();
         return table.voucher()
-                .compose(found -> history.compose(
-                        same -> claimBefore != epoch - 1 || same.isEmpty() || !found.equals(text(claimBefore, same))
+                .compose(found -> history.compose(same ->
+                        claimBefore != epoch - 1 || same.isEmpty() || !found.startsWith(head(claimBefore, same))
                                 ? Future.succeededFuture(false)
-                                : table.replaceVoucher(found, text(epoch, same)).map(true)));
+                                : table.replaceVoucher(found, head(epoch, same) + 0)
+                                        .map(true)));
     }
 
     /**
-     * Vouches for the ends, unless our voucher is still good.
+     * Renews our voucher. If that isn't good any more, all ends are written first. One call at a time.
      *
      * @param check fails if Redis can't be vouched for
      * @param writeAll stores the ends of all streams
      */
     Future<Void> renew(Supplier<Future<Void>> check, Supplier<Future<Void>> writeAll) {
         return table.history()
-                .compose(history -> table.voucher().compose(found -> {
-                    if (history.isEmpty() || found.equals(text(epoch, history))) {
-                        return Future.succeededFuture();
-                    }
-                    // If Redis loses the table meanwhile, it loses this too.
-                    String begun = "unfinished " + epoch;
-                    return check.get()
-                            .compose(agrees -> table.clear(begun))
-                            .compose(empty -> writeAll.get())
-                            .compose(written -> table.replaceVoucher(begun, text(epoch, history)));
-                }));
+                .compose(history -> history.isEmpty()
+                        ? Future.succeededFuture()
+                        : table.voucher().compose(found -> {
+                            String head = head(epoch, history);
+                            // The last renewal may have had no answer.
+                            boolean isGood = found.equals(head + renewals) || found.equals(head + (renewals + 1));
+                            // If Redis loses the table while it is written, it loses this too.
+                            String begun = "unfinished " + epoch;
+                            Future<String> present = isGood
+                                    ? Future.succeededFuture(found)
+                                    : check.get()
+                                            .compose(agrees -> table.clear(begun))
+                                            .compose(empty -> writeAll.get())
+                                            .map(begun);
+                            return present.compose(text -> table.replaceVoucher(text, head + (renewals + 1)))
+                                    .onSuccess(renewed -> renewals++);
+                        }));
     }
 }

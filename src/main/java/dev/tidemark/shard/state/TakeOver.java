@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -331,7 +330,7 @@ public final class TakeOver {
             return TierStart.onWorker(vertx, () -> {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
-                young = addRest(data, records, vouched.result());
+                young = addRest(data, records);
                 mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;
             });
@@ -397,7 +396,7 @@ public final class TakeOver {
     }
 
     /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
-    private ShardState.Young addRest(DataDirectory data, ShardRecords known, boolean isVouched) throws IOException {
+    private ShardState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive());
         SharedFiles.Opened read = early;
@@ -410,14 +409,8 @@ public final class TakeOver {
         shared.queue().admit(hasQueue());
         QueueSuccession queue = new QueueSuccession(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
-        Predicate<StreamId> isRestored = stream -> withFolders.contains(stream) || queue.knows(stream);
-        // Only a Redis in doubt can name streams whose tombstones are in the tier.
         List<StreamRecord> rest = new ArrayList<>(
-                isVouched
-                        ? known.all().stream()
-                                .filter(record -> !isRestored.test(record.id()))
-                                .toList()
-                        : known.rest(isRestored, url().open()));
+                known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), url().open()));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);
         queue.catchUp(rest, options.streams().defaults()).forEach(folders::create);
         // The claims tell whether Redis has lost data, so Redis needn't name the queue.
