@@ -172,6 +172,7 @@ public final class Keeper {
     }
 
     private void tickFor(StripeOwner stripe) {
+        stripe.sleepsUntilNs = 0;
         ticking.add(stripe);
         tickWithin(stripe.tickMs());
     }
@@ -206,8 +207,15 @@ public final class Keeper {
             connect().onComplete(decided -> {});
         }
         pauseMs = loop.appender() == null ? TICK_MS : TICK_MS_IDLE;
+        long nowNs = loop.clock.monotonicNs();
         for (StripeOwner stripe : List.copyOf(ticking)) {
+            if (stripe.sleepsUntilNs != 0 && stripe.sleepsUntilNs - nowNs > 0) {
+                pauseMs = Math.min(pauseMs, TICK_MS_SEALING);
+                continue;
+            }
             stripe.tick();
+            long sleepMs = stripe.sleepMs();
+            stripe.sleepsUntilNs = sleepMs > 0 ? nowNs + sleepMs * 1_000_000 : 0;
             long ms = stripe.tickMs();
             pauseMs = Math.min(pauseMs, ms);
             if (ms >= TICK_MS_IDLE) {

@@ -25,7 +25,7 @@ public final class IdleRound {
     /** Time without use that is enough while the heap is short of room. */
     private static final long CROWDED_MS = 1_000;
     /** Streams that are on their way to be idle at a time, and idle ones that are being opened. */
-    private static final int RESTS_MAX = 128;
+    private static final int RESTS_MAX = 512;
 
     private static final int OPENINGS_MAX = 32;
 
@@ -138,7 +138,10 @@ public final class IdleRound {
                         archives.forget(stream);
                     }
                     again(stream);
-                    run();
+                    // Streams go in waves, which share their forces and the wake-ups of threads.
+                    if (resting == RESTS_MAX / 4 || resting == 0) {
+                        run();
+                    }
                 }));
     }
 

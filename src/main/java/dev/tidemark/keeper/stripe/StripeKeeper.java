@@ -461,6 +461,12 @@ public final class StripeKeeper extends StripeOwner {
         return isQuiet() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
+    /** Thousands of young streams may wait for nothing but the seal of their only chunk. */
+    @Override
+    public long sleepMs() {
+        return state == State.OPEN && stream.isNewAndYoung() && isQuiet() ? memory.sealsInMs() : 0;
+    }
+
     @Override
     public void retireIfIdle() {
         boolean resting = state == State.OPEN && queue.isEmpty() && !stream.hasFollowers();

@@ -374,6 +374,12 @@ public final class StripeMemory {
         return timeline.hasActive() ? Math.min(Keeper.TICK_MS_SEALING, sealingMs) : Keeper.TICK_MS_IDLE;
     }
 
+    /** Time until the active chunk is due, if nothing else waits for time to pass; at most a second, because settings may change. */
+    long sealsInMs() {
+        long leftMs = stream.settings().chunkDurationMs() - context.sinceMs(activeSinceNs);
+        return tickMs() == Keeper.TICK_MS_SEALING ? Math.min(1_000, leftMs) : 0;
+    }
+
     /** Seals the acknowledged events; returns the frontier. */
     Position seal() {
         publish();

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public abstract class StripeOwner {
     public final StripeContext context;
     public final StripeMemory memory;
+    /** Of the keeper: the monotonic time at which {@link #sleepMs} ends; 0 if the stripe gets each tick. */
+    public long sleepsUntilNs;
+
     final KeeperStream stream;
     final KeeperLoop loop;
     final AppendQueue queue;
@@ -62,6 +65,11 @@ public abstract class StripeOwner {
 
     /** Longest pause until the next tick; {@link Keeper#TICK_MS_IDLE} if nothing here waits for time to pass. */
     public abstract long tickMs();
+
+    /** Time from now in which no tick is needed, unless the keeper is asked to watch the stripe again. */
+    public long sleepMs() {
+        return 0;
+    }
 
     /** True if no append waits for an answer. */
     public boolean isQuiet() {

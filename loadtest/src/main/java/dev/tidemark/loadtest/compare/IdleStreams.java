@@ -23,7 +23,7 @@ final class IdleStreams {
     /** Clients wait while so many streams aren't idle yet. They can make streams faster than those become idle, until the heap is full. */
     private static final int AWAKE_MAX = 10_000;
 
-    private static final long AWAKE_LOOK_MS = 400;
+    private static final long AWAKE_LOOK_MS = 700;
     private static final int RESTARTS = 3;
     private static final long REFUSED_PAUSE_MS = 100;
     private static final Pattern IDLE = Pattern.compile("(?m)^tidemark_streams_idle (\\S+)");
