@@ -6,6 +6,7 @@ import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Position;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -141,6 +142,11 @@ public final class BlockRows {
 
     public int payloadLength(int i) {
         return starts[i + 1] - starts[i];
+    }
+
+    /** The payload of an event, without a copy. Nobody may change it. */
+    public ByteBuffer payload(int i) {
+        return ByteBuffer.wrap(body, starts[i], payloadLength(i));
     }
 
     /** Index of the first event with an id above {@code position}, in a block whose ids rise; {@link #count} if there is none. */

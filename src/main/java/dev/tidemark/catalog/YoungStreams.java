@@ -33,7 +33,7 @@ public interface YoungStreams {
     /** True unless the stream is deleted or has a folder. */
     boolean has(StreamId stream);
 
-    /** Number of young streams. Takes a walk over all of them. */
+    /** Number of young streams. Exact while none of them changes. */
     int count();
 
     /**

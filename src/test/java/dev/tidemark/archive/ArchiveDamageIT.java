@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.store.PayloadRead;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Gap;
@@ -81,6 +82,30 @@ class ArchiveDamageIT {
         ArchiveFiles.flip(file, ArchiveFiles.find(file, "{\"n\":500}") + 3);
         Gap gap = new Gap(events.get(498).id(), events.get(500).id().previous(), Gap.Reason.DAMAGED);
         assertServed(events, 499, 500, gap);
+    }
+
+    @Test
+    void aReadOfPayloadsEndsBeforeDamageAndBeforeAMissingFile() throws IOException {
+        List<Event> events = files.days(root, 4, 400);
+        Path file = ArchiveFiles.file(root, 0);
+        ArchiveFiles.flip(file, ArchiveFiles.find(file, "{\"n\":100}") + 3);
+        Files.delete(ArchiveFiles.file(root, 1));
+        StreamArchive archive = files.open(root);
+        assertEquals(ids(events.subList(0, 99)), payloadIds(archive, Position.ZERO));
+        assertEquals(List.of(), payloadIds(archive, events.get(98).id()));
+        assertEquals(
+                ids(events.subList(101, 400)),
+                payloadIds(archive, events.get(100).id()));
+        assertEquals(List.of(), payloadIds(archive, events.get(399).id()));
+        assertEquals(List.of(), payloadIds(archive, events.get(500).id()));
+    }
+
+    private static List<Position> payloadIds(StreamArchive archive, Position after) {
+        return archive.read(
+                List::of,
+                lease -> PayloadRead.of(lease, after, Position.MAX, ALL, ALL).stream()
+                        .map(PayloadRead.Payload::id)
+                        .toList());
     }
 
     /** A hole where every search comes by. */

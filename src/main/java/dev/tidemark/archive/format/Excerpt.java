@@ -343,6 +343,11 @@ public final class Excerpt {
         return ArchivePage.weight(type(type), length - payloadAt(extrasAt(type)));
     }
 
+    /** A copy of an event's payload. */
+    public byte[] payload() {
+        return Arrays.copyOfRange(bytes, payloadAt(extrasAt(typeAt())), length);
+    }
+
     /** Adds an event to a chunk. */
     public void addTo(ChunkBuilder chunk) {
         int typeAt = typeAt();

@@ -56,12 +56,17 @@ public final class Fields {
         return new Position(number(from), number(from));
     }
 
-    public static byte[] bytes(ByteBuffer from) {
+    /** Reads the length of a field, which must lie in the buffer. */
+    static int length(ByteBuffer from) {
         long length = number(from);
         if (length < 0 || length > from.remaining()) {
             throw new IllegalArgumentException("a field is longer than its entry");
         }
-        byte[] bytes = new byte[(int) length];
+        return (int) length;
+    }
+
+    public static byte[] bytes(ByteBuffer from) {
+        byte[] bytes = new byte[length(from)];
         from.get(bytes);
         return bytes;
     }

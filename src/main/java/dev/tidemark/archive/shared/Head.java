@@ -157,7 +157,9 @@ record Head(
     /** Reads the head of an entry, and leaves the excerpts in the buffer. Null if the entry has another form. */
     static @Nullable Head read(ByteBuffer entry) {
         try {
-            ByteBuffer from = ByteBuffer.wrap(Fields.bytes(entry));
+            int length = Fields.length(entry);
+            ByteBuffer from = entry.slice(entry.position(), length);
+            entry.position(entry.position() + length);
             long kind = Fields.number(from);
             return kind < 0 || kind >= KINDS.length
                     ? null

@@ -58,14 +58,13 @@ final class Row {
         copied = entry <= copiedThrough ? null : copied;
     }
 
-    synchronized void take(long number, Head head, long copiedThrough) {
+    /** @param shared the head's attributes, as one object for all rows that have them */
+    synchronized void take(long number, Head head, String shared, long copiedThrough) {
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
             copied = before.isBefore(Summary.decode(head.summary()).last()) ? before : Position.MAX;
         }
-        if (!attributes.equals(head.attributes())) {
-            attributes = head.attributes().intern();
-        }
+        attributes = shared;
         note = head.note().isEmpty() ? "" : head.note();
         idleFromMs = head.idleFromMs();
         // Before the summary, so that nobody takes new events for those of an older entry.

@@ -32,6 +32,8 @@ final class Rows {
     volatile long recordedThrough;
 
     // Of the thread that applies entries.
+    /** Interned. Most entries have the attributes of the one before. */
+    private String lastAttributes = "";
     /** True if a stream has got a tombstone since somebody has looked. */
     boolean hasBuried;
 
@@ -68,7 +70,10 @@ final class Rows {
             recordedThrough = entry;
             hasBuried |= head.kind() == Head.Kind.TOMBSTONE;
         }
-        row.take(entry, head, copiedThrough);
+        if (!lastAttributes.equals(head.attributes())) {
+            lastAttributes = head.attributes().intern();
+        }
+        row.take(entry, head, lastAttributes, copiedThrough);
         if (head.kind() == Head.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
             byName.remove(row);

@@ -1,8 +1,10 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.store.PayloadRead;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -148,6 +150,27 @@ final class SharedLog {
             lack.between(after, through);
             return through;
         }
+        List<PayloadRead.Payload> plain = from instanceof ArchiveCopy.Source files
+                ? files.read(List::of, lease -> PayloadRead.of(lease, at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES))
+                : List.of();
+        long done = after;
+        for (PayloadRead.Payload entry : plain) {
+            give(done, entry.id().ms(), entry.bytes(), to, lack);
+            done = entry.id().ms();
+        }
+        return done > after ? done : pageWithGaps(from, after, limit, to, lack);
+    }
+
+    private static void give(long before, long entry, ByteBuffer bytes, Taker to, Lack lack) {
+        Head head = Head.read(bytes);
+        if (head == null) {
+            lack.between(before, entry);
+        } else {
+            to.take(entry, head, bytes);
+        }
+    }
+
+    private static long pageWithGaps(ArchiveReader from, long after, long limit, Taker to, Lack lack) {
         ArchivePage page = from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES);
         Chunk events = page.events();
         Deque<Gap> gaps = new ArrayDeque<>(page.gaps());
@@ -163,12 +186,7 @@ final class SharedLog {
             }
             if (i < events.count()) {
                 ByteBuffer entry = ByteBuffer.wrap(events.slab(), events.payloadStart(i), events.payloadLength(i));
-                Head head = Head.read(entry);
-                if (head == null) {
-                    lack.between(done, next);
-                } else {
-                    to.take(next, head, entry);
-                }
+                give(done, next, entry, to, lack);
                 done = next;
             }
         }

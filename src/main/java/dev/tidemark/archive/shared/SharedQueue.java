@@ -222,7 +222,12 @@ public final class SharedQueue implements YoungStreams {
 
     @Override
     public int count() {
-        return (int) rows.streams().stream().filter(Row::isYoung).count();
+        long moved = upkeep == null
+                ? 0
+                : upkeep.moved.stream()
+                        .filter(row -> row.kind == Head.Kind.STREAM)
+                        .count();
+        return rows.streams().size() - (int) moved;
     }
 
     public boolean isEmpty() {

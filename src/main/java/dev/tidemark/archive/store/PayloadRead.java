@@ -1,0 +1,71 @@
+package dev.tidemark.archive.store;
+
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.queue.ExcerptAddress;
+import dev.tidemark.archive.queue.ExcerptReader;
+import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.id.Position;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reads payloads alone, without the JSON that a page has for each event. It goes only over good events of one file, and leaves everything
+ * else to a {@link ForwardRead}: damage, losses, and the step to the next file. Blocks.
+ */
+public final class PayloadRead {
+    /** The payload of an event. Nobody changes its bytes. */
+    public record Payload(Position id, ByteBuffer bytes) {}
+
+    private PayloadRead() {}
+
+    /**
+     * The events that follow a position without a gap, up to another one. May be empty although there are such events. The last block may
+     * exceed the limits.
+     */
+    public static List<Payload> of(ReaderLease lease, Position after, Position through, int eventsMax, int bytesMax) {
+        List<Payload> read = new ArrayList<>();
+        Position limit = Position.min(through, lease.view().readableThrough());
+        if (!limit.isAfter(after)) {
+            return read;
+        }
+        ExcerptAddress start = new ArchiveSearch(lease).startAfter(after);
+        ExcerptReader reader = lease.reader();
+        Position seen = after;
+        long bytes = 0;
+        long index = start.index();
+        while (read.size() < eventsMax
+                && bytes < bytesMax
+                && seen.isBefore(limit)
+                && reader.read(start.cycle(), index) == Found.EXCERPT) {
+            Excerpt excerpt = reader.excerpt();
+            boolean isNew = excerpt.compareKey(seen) > 0;
+            if (excerpt.hasEvents() ? excerpt.compareKey(limit) > 0 : isNew || !excerpt.isWaypoint()) {
+                break;
+            }
+            index++;
+            if (isNew) {
+                bytes += add(excerpt, seen, read);
+                seen = excerpt.key();
+                lease.marks().readThrough(seen, new ExcerptAddress(start.cycle(), index));
+            }
+        }
+        return read;
+    }
+
+    /** Adds the events of an excerpt above a position, and gives about their bytes. */
+    private static int add(Excerpt excerpt, Position after, List<Payload> to) {
+        Block block = excerpt.block();
+        if (block == null) {
+            to.add(new Payload(excerpt.key(), ByteBuffer.wrap(excerpt.payload())));
+            return excerpt.length();
+        }
+        BlockRows rows = Excerpt.inflate(block);
+        for (int i = rows.firstAfter(after); i < rows.count(); i++) {
+            to.add(new Payload(rows.id(i), rows.payload(i)));
+        }
+        return block.inflatedBytes();
+    }
+}
