@@ -1,7 +1,5 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.archive.ArchiveTroubles;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.http.Backend;
 import dev.tidemark.http.Health;
@@ -10,7 +8,6 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.shard.DiskWatch;
 import dev.tidemark.shard.InterimParts;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
@@ -21,13 +18,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -62,13 +57,12 @@ public final class LocalShards implements ShardHost {
     }
 
     private final Vertx vertx;
-    private final int count;
     private final Settings settings;
     private final FormatGate formats;
     private final MemoryPool memory = new MemoryPool();
     private final Clock clock;
 
-    private final DiskWatch disk;
+    private final ShardDirectories directories;
 
     /** The newest server of each shard, from its preparation to its stop. */
     private final Map<Integer, Deployed> shards = new ConcurrentHashMap<>();
@@ -90,10 +84,6 @@ public final class LocalShards implements ShardHost {
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
 
-    // Used by lookAtDisk, on one worker at a time.
-    private final Set<Path> leftOver = ConcurrentHashMap.newKeySet();
-    private volatile long sweepAtNs;
-
     /**
      * @param data the directory of the node
      * @param count number of shards in the cluster
@@ -101,11 +91,9 @@ public final class LocalShards implements ShardHost {
     public LocalShards(Vertx vertx, Path data, int count, Settings settings, FormatGate formats, Clock clock) {
         this.formats = formats;
         this.vertx = vertx;
-        this.count = count;
         this.settings = settings;
         this.clock = clock;
-        sweepAtNs = clock.monotonicNs();
-        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
+        directories = new ShardDirectories(vertx, data, count, settings, this::isUsed, clock);
     }
 
     /** The server of a shard under one epoch. */
@@ -202,7 +190,7 @@ public final class LocalShards implements ShardHost {
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
         Future<Void> idle = stops.getOrDefault(number, fresh.prepared);
         // An earlier process may have had the same epoch, if Redis has lost the table since.
-        fresh.prepared = idle.transform(ended -> remove(fresh.data));
+        fresh.prepared = idle.transform(ended -> directories.remove(fresh.data));
         shards.put(number, fresh);
         return fresh;
     }
@@ -245,7 +233,7 @@ public final class LocalShards implements ShardHost {
                 number,
                 shard.prepared
                         .transform(ended -> shard.server.stop())
-                        .compose(stopped -> remove(shard.data))
+                        .compose(stopped -> directories.remove(shard.data))
                         .eventually(() -> before));
     }
 
@@ -273,7 +261,7 @@ public final class LocalShards implements ShardHost {
     private Future<Void> prepareAfter(int number, long epoch) {
         Deployed next = successors.computeIfAbsent(number, none -> {
             Deployed fresh = new Deployed(settings.options(number, epoch + 1), epoch + 1);
-            fresh.prepared = remove(fresh.data);
+            fresh.prepared = directories.remove(fresh.data);
             return fresh;
         });
         next.prepared = next.prepared.transform(ended -> next.server.prepareAfterInterim());
@@ -310,7 +298,7 @@ public final class LocalShards implements ShardHost {
                 .andThen((ready, failure) -> {
                     if (failure == null) {
                         serve(number, shard.server);
-                        removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
+                        directories.removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
                                 "shard {} is here, epoch {}, after {} ms{}",
                                 number,
@@ -322,7 +310,7 @@ public final class LocalShards implements ShardHost {
                     }
                 })
                 .recover(failure -> stop(number, false)
-                        .eventually(() -> remove(shard.data))
+                        .eventually(() -> directories.remove(shard.data))
                         .transform(ended -> Future.failedFuture(failure)));
     }
 
@@ -352,39 +340,12 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public String trouble() {
-        return disk.failure();
+        return directories.trouble();
     }
 
-    /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
+    /** See {@link ShardDirectories#look}. */
     public void lookAtDisk() {
-        disk.look();
-        boolean full = !trouble().isEmpty();
-        if (!full && clock.monotonicNs() - sweepAtNs < 0) {
-            return;
-        }
-        // The second look that finds a directory removes it.
-        sweepAtNs = clock.monotonicNs() + settings.options(0, 1).eraseWithinMs() / 2 * 1_000_000;
-        Set<Path> old = Set.copyOf(leftOver);
-        leftOver.clear();
-        for (int number = 0; number < count; number++) {
-            try {
-                // Listed first, so that a server that begins meanwhile keeps its new directory.
-                List<Path> left = Disk.entries(
-                        Disk.directoryOf(settings.options(number, 1).data()));
-                for (Path directory : left) {
-                    if (isUsed(number, directory)) {
-                        continue;
-                    }
-                    if (full || old.contains(directory)) {
-                        Disk.deleteTree(directory);
-                    } else {
-                        leftOver.add(directory);
-                    }
-                }
-            } catch (IOException e) {
-                LOG.debug("Old data of shard {} stay", number, e);
-            }
-        }
+        directories.look();
     }
 
     private boolean isUsed(int number, Path directory) {
@@ -415,8 +376,9 @@ public final class LocalShards implements ShardHost {
         ended(
                 number,
                 stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
-                        .compose(ended ->
-                                handedOver && released.succeeded() ? remove(shard.data) : Future.succeededFuture()));
+                        .compose(ended -> handedOver && released.succeeded()
+                                ? directories.remove(shard.data)
+                                : Future.succeededFuture()));
         Deployed successor = successors.get(number);
         if (successor != null && shard.isReplaced) {
             // The successor removes the directories of all others.
@@ -426,30 +388,6 @@ public final class LocalShards implements ShardHost {
             dropSuccessor(number, successor);
         }
         return inOrder ? released : stopped;
-    }
-
-    private Future<Void> remove(Path data) {
-        return vertx.executeBlocking(
-                () -> {
-                    Disk.deleteTree(data);
-                    return null;
-                },
-                false);
-    }
-
-    /** Removes the data directories that this node had for a shard under other epochs. */
-    private Future<?> removeOthers(Path data) {
-        return vertx.executeBlocking(
-                        () -> {
-                            for (Path directory : Disk.entries(Disk.directoryOf(data))) {
-                                if (!directory.getFileName().equals(data.getFileName())) {
-                                    Disk.deleteTree(directory);
-                                }
-                            }
-                            return data;
-                        },
-                        false)
-                .onFailure(failure -> LOG.warn("old data beside {} can't be removed: {}", data, failure.getMessage()));
     }
 
     /** Throws preparations away, and completes once everything that was stopped has ended. */

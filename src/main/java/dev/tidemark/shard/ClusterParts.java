@@ -31,7 +31,7 @@ record ClusterParts(Shard shard) {
                 number,
                 new MemberDirectory(shard.streams, shard.liveLog::isTaken, shard.ids.ids, shard.clock),
                 shard.reads,
-                shard::foldNow,
+                shard.archiving::foldNow,
                 cluster,
                 shard.steps::areStopping);
         SpreadPruning pruning = new SpreadPruning(cluster);

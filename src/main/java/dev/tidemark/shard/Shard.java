@@ -2,14 +2,11 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.ArchiveAppender;
-import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.FoldPorts;
 import dev.tidemark.fold.FoldWorkers;
@@ -65,7 +62,6 @@ import io.vertx.core.internal.VertxInternal;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -84,9 +80,6 @@ public final class Shard {
     public static final List<Class<?>> CALLS =
             List.of(ShardReads.class, MemberCalls.class, ArchiveCalls.class, Groups.class, WriteCalls.class);
 
-    private static final int READ_WORKERS = 8;
-    /** Searches may take half of the cores. */
-    private static final int SEARCH_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
     private static final int PARSE_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
@@ -101,6 +94,7 @@ public final class Shard {
     private static final int YOUNG_FOLD_LANES =
             Math.toIntExact(Math.max(2, Math.min(16, Runtime.getRuntime().maxMemory() / (64 << 20))));
 
+    final Archiving archiving = new Archiving(this);
     final Vertx vertx;
     private final ShardOptions options;
     final ShardState state;
@@ -244,14 +238,14 @@ public final class Shard {
                 this::redisMemory,
                 clock,
                 options.foldMaxLagMs());
-        reads = reads(managed);
+        reads = new ReadParts(this).reads(managed, sources::behind, options.tailTimeoutMs());
         audits = new Audits(streams::view, reads, options.shards(), clock);
         journals = new ShardJournals(new ShardJournals.Ports(
                 new JournalDirectory(streams),
                 keepers,
                 reads,
-                this::archived,
-                this::kept,
+                archiving::archived,
+                archiving::kept,
                 new VertxLoops(vertx),
                 callers));
         groups = groups(memory, callers);
@@ -287,7 +281,7 @@ public final class Shard {
         StreamDirectory directory = new StreamDirectory(
                 catalog,
                 keepers,
-                stream -> fold.foldAll(stream).compose(folded -> keep(stream, folded)),
+                stream -> fold.foldAll(stream).compose(folded -> archiving.keep(stream, folded)),
                 sources,
                 rules.autoCreate(),
                 rules.max(),
@@ -308,30 +302,6 @@ public final class Shard {
             young.addTo(directory, interim.interim.table, ids);
         }
         return directory;
-    }
-
-    private StreamReads reads(ManagedLiveLog managed) {
-        Workers workers = Workers.of(vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
-        return new StreamReads(new StreamReads.Ports(
-                streams,
-                this::readable,
-                managed,
-                workers,
-                tier == null ? Objects.requireNonNullElse(interim, workers) : tier.reads,
-                Workers.of(vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
-                keepers,
-                options.tailTimeoutMs(),
-                new VertxLoops(vertx),
-                fold::status,
-                sources::behind,
-                clock));
-    }
-
-    private ArchiveReader readable(LiveStream stream) {
-        if (tier == null) {
-            return interim == null ? archive(stream.id()) : interim.interim.archive(stream);
-        }
-        return tier.over(archive(stream.id()), stream, ends == null ? SafeMark.NOT_NEEDED : ends::shown);
     }
 
     private ShardGroups groups(MemoryPool memory, CallerContext callers) {
@@ -429,9 +399,9 @@ public final class Shard {
 
     Backend backend(Health health, Streams directory, Appends appends) {
         Workers parsing = Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", PARSE_WORKERS));
-        StreamIngest ingest =
-                new StreamIngest(directory, appends, this::archived, options.limits(), parsing, new VertxLoops(vertx));
-        return new Backend(ingest, reads, this::foldNow, groups, health);
+        StreamIngest ingest = new StreamIngest(
+                directory, appends, archiving::archived, options.limits(), parsing, new VertxLoops(vertx));
+        return new Backend(ingest, reads, archiving::foldNow, groups, health);
     }
 
     /** The parts of a cluster's shard that answer requests, and an implementation of each of {@link #CALLS}. */
@@ -478,33 +448,6 @@ public final class Shard {
             throw Interim.needsTier(stream.name());
         }
         return store.archive(stream);
-    }
-
-    /** {@code ack=archived}: asks the fold until the watermark has reached the events. */
-    private Future<Void> archived(LiveStream stream, Position through) {
-        return fold.foldAll(stream)
-                .compose(watermark -> watermark.isBefore(through) ? archived(stream, through) : keep(stream, through));
-    }
-
-    private Future<Void> keep(LiveStream stream, Position through) {
-        return state.keep(stream, through, tier)
-                .compose(kept -> ends == null
-                        ? Future.succeededFuture()
-                        : ends.catchUp((KeeperStream) stream).otherwiseEmpty());
-    }
-
-    private Position kept(LiveStream stream) {
-        return Position.min(
-                fold.status(stream).watermark(),
-                tier == null ? Position.MAX : tier.prunable().of(stream.id()));
-    }
-
-    /** Folds a stream for a client; returns a watermark that no later answer falls below. */
-    Future<Position> foldNow(StreamName name) {
-        LiveStream stream = streams.find(name);
-        return stream == null || interim != null
-                ? Future.failedFuture(stream == null ? Problem.noStream(name) : Interim.needsTier(name))
-                : retention.foldNow(name).compose(folded -> keep(stream, folded).map(folded));
     }
 
     // ---- for parts that need later ones

@@ -17,27 +17,20 @@ import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,8 +44,6 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     private static final long UNHEARD_NS = 2_000_000_000;
     /** Longest time that a clean stop spends on giving the prefix up in Redis. */
     private static final long RELEASE_MS = 500;
-    /** Time after a failed attempt to connect, in which calls fail with the same error. */
-    private static final long RETRY_AFTER_MS = 100;
     /** Time after the claim in which the primary isn't looked up again. A start makes several connections, and clients may wait for it. */
     private static final long SAME_PRIMARY_NS = 500_000_000;
 
@@ -70,14 +61,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     private final LiveLogKeys keys;
     private final PrefixOwner owner;
     private final Clock clock;
-    private final List<Slot> slots;
+    private final SharedConnections connections;
     private final AtomicBoolean beating = new AtomicBoolean();
     /** The timer of the beat; negative before {@link #open}. */
     private volatile long beat = -1;
     /** Time of the last beat that Redis answered. */
     private volatile long heardNs;
-
-    private volatile boolean closed;
 
     /** The server on which the prefix was claimed. */
     private volatile @Nullable Primary first;
@@ -100,8 +89,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         // The primary of a Redis Cluster stops by itself when it is cut off.
         this.replicas =
                 new Replicas(settings.safety(), owner.isChosen() && lookup != null && !lookup.isCluster(), clock);
-        this.slots =
-                Stream.generate(Slot::new).limit(RedisSettings.READ_CONNECTIONS).toList();
+        this.connections = new SharedConnections(
+                vertx,
+                settings,
+                clock,
+                () -> connect(
+                        settings.readMs(), () -> {}, link -> link.context().succeededFuture(new RedisRanges(link))));
     }
 
     /** Connects for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. On an event loop. */
@@ -444,7 +437,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** True once every call fails for good, because the server stops. */
     public boolean isClosed() {
-        return closed;
+        return connections.isClosed();
     }
 
     /** Gives null if Redis forbids the command. */
@@ -472,80 +465,19 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
 
     /** Closes the shared connections; keepers must close their own. */
     public Future<Void> close() {
-        if (beat < 0 || closed) {
-            return closeSlots();
+        if (beat < 0 || connections.isClosed()) {
+            return connections.close();
         }
         vertx.cancelTimer(beat);
         if (owner.isChosen()) {
             // The next owner watches no beat, and clients may wait for it.
-            return closeSlots();
+            return connections.close();
         }
         Future<Void> released = use(shared -> owner.release(shared.link));
-        return Future.any(released, vertx.timer(RELEASE_MS)).transform(done -> closeSlots());
+        return Future.any(released, vertx.timer(RELEASE_MS)).transform(done -> connections.close());
     }
 
-    private Future<Void> closeSlots() {
-        closed = true;
-        return Future.join(slots.stream().map(Slot::close).toList()).mapEmpty();
-    }
-
-    // ---- shared connections
-
-    /**
-     * Calls {@code command} with a shared connection, on its event loop; the answer comes on the caller's context. There is no pool to wait
-     * for: a call goes to the connection with the fewest calls. If that one has too many, the call is refused at once. If that one is
-     * closed, a new connection is made.
-     */
     private <T> Future<T> use(Function<RedisRanges, Future<T>> command) {
-        Slot slot = slots.stream()
-                .min(Comparator.comparingInt(one -> one.calls.get()))
-                .orElseThrow();
-        ContextInternal caller = ((VertxInternal) vertx).getOrCreateContext();
-        if (slot.calls.incrementAndGet() > settings.commandsMax()) {
-            slot.calls.decrementAndGet();
-            return caller.failedFuture(new LiveLogException(Kind.NOT_SENT, "too many reads of Redis at once"));
-        }
-        Promise<T> promise = caller.promise();
-        slot.context.runOnContext(none -> slot.link().compose(command).onComplete(done -> {
-            slot.calls.decrementAndGet();
-            boolean typed = done.succeeded() || done.cause() instanceof RuntimeException;
-            promise.complete(done.result(), typed ? done.cause() : RedisErrors.of(done.cause()));
-        }));
-        return promise.future();
-    }
-
-    /** One shared connection on an event loop of its own, or the attempt to make one. */
-    private final class Slot {
-        private final ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
-        /** Number of unanswered calls; any thread. */
-        private final AtomicInteger calls = new AtomicInteger();
-
-        // Written and read on the context only.
-        private Future<RedisRanges> link =
-                Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "there was no connection yet"));
-        private long failedAtNs = clock.monotonicNs() - TimeUnit.MILLISECONDS.toNanos(RETRY_AFTER_MS);
-
-        Future<RedisRanges> link() {
-            if (closed) {
-                return context.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
-            }
-            boolean broken = link.succeeded() && !link.result().link.isOpen();
-            boolean retry =
-                    link.failed() && clock.monotonicNs() - failedAtNs >= TimeUnit.MILLISECONDS.toNanos(RETRY_AFTER_MS);
-            if (broken || retry) {
-                link = connect(settings.readMs(), () -> {}, link -> context.succeededFuture(new RedisRanges(link)))
-                        .onFailure(failure -> failedAtNs = clock.monotonicNs());
-            }
-            return link;
-        }
-
-        Future<Void> close() {
-            Promise<Void> done = Promise.promise();
-            context.runOnContext(none -> {
-                link.onSuccess(shared -> shared.link.close());
-                done.complete();
-            });
-            return done.future();
-        }
+        return connections.use(command);
     }
 }

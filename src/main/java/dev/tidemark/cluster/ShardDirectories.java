@@ -1,0 +1,111 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.DiskWatch;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The data directories of a node's shards: one for each epoch. Watches their disk, and removes those that no server uses. */
+final class ShardDirectories {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardDirectories.class);
+
+    private final Vertx vertx;
+    private final int count;
+    private final LocalShards.Settings settings;
+    private final BiPredicate<Integer, Path> isUsed;
+    private final Clock clock;
+    private final DiskWatch disk;
+
+    // Used by look, on one worker at a time.
+    private final Set<Path> leftOver = ConcurrentHashMap.newKeySet();
+    private volatile long sweepAtNs;
+
+    /** @param isUsed is asked about a shard's number and one of its directories; any thread */
+    ShardDirectories(
+            Vertx vertx,
+            Path data,
+            int count,
+            LocalShards.Settings settings,
+            BiPredicate<Integer, Path> isUsed,
+            Clock clock) {
+        this.vertx = vertx;
+        this.count = count;
+        this.settings = settings;
+        this.isUsed = isUsed;
+        this.clock = clock;
+        sweepAtNs = clock.monotonicNs();
+        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
+    }
+
+    /** See {@link ShardHost#trouble}. */
+    String trouble() {
+        return disk.failure();
+    }
+
+    /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
+    void look() {
+        disk.look();
+        boolean full = !trouble().isEmpty();
+        if (!full && clock.monotonicNs() - sweepAtNs < 0) {
+            return;
+        }
+        // The second look that finds a directory removes it.
+        sweepAtNs = clock.monotonicNs() + settings.options(0, 1).eraseWithinMs() / 2 * 1_000_000;
+        Set<Path> old = Set.copyOf(leftOver);
+        leftOver.clear();
+        for (int number = 0; number < count; number++) {
+            try {
+                // Listed first, so that a server that begins meanwhile keeps its new directory.
+                List<Path> left = Disk.entries(
+                        Disk.directoryOf(settings.options(number, 1).data()));
+                for (Path directory : left) {
+                    if (isUsed.test(number, directory)) {
+                        continue;
+                    }
+                    if (full || old.contains(directory)) {
+                        Disk.deleteTree(directory);
+                    } else {
+                        leftOver.add(directory);
+                    }
+                }
+            } catch (IOException e) {
+                LOG.debug("Old data of shard {} stay", number, e);
+            }
+        }
+    }
+
+    Future<Void> remove(Path data) {
+        return vertx.executeBlocking(
+                () -> {
+                    Disk.deleteTree(data);
+                    return null;
+                },
+                false);
+    }
+
+    /** Removes the data directories that this node had for a shard under other epochs. */
+    Future<?> removeOthers(Path data) {
+        return vertx.executeBlocking(
+                        () -> {
+                            for (Path directory : Disk.entries(Disk.directoryOf(data))) {
+                                if (!directory.getFileName().equals(data.getFileName())) {
+                                    Disk.deleteTree(directory);
+                                }
+                            }
+                            return data;
+                        },
+                        false)
+                .onFailure(failure -> LOG.warn("old data beside {} can't be removed: {}", data, failure.getMessage()));
+    }
+}

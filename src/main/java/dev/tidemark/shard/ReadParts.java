@@ -1,0 +1,44 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.read.StreamReads;
+import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import java.util.Objects;
+import java.util.function.ToLongFunction;
+
+/** Puts a shard's reads together: their workers, and the archive that each stream is read from. */
+record ReadParts(Shard shard) {
+
+    private static final int READ_WORKERS = 8;
+    /** Searches may take half of the cores. */
+    private static final int SEARCH_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+    StreamReads reads(ManagedLiveLog managed, ToLongFunction<LiveStream> behind, long tailTimeoutMs) {
+        Workers workers = Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
+        return new StreamReads(new StreamReads.Ports(
+                shard.streams,
+                this::readable,
+                managed,
+                workers,
+                shard.tier == null ? Objects.requireNonNullElse(shard.interim, workers) : shard.tier.reads,
+                Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
+                shard.keepers,
+                tailTimeoutMs,
+                new VertxLoops(shard.vertx),
+                shard.fold::status,
+                behind,
+                shard.clock));
+    }
+
+    private ArchiveReader readable(LiveStream stream) {
+        if (shard.tier == null) {
+            return shard.interim == null ? shard.archive(stream.id()) : shard.interim.interim.archive(stream);
+        }
+        return shard.tier.over(
+                shard.archive(stream.id()), stream, shard.ends == null ? SafeMark.NOT_NEEDED : shard.ends::shown);
+    }
+}
