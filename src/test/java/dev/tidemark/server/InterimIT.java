@@ -8,7 +8,10 @@ import dev.tidemark.livelog.RedisProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.net.Socket;
+import java.net.URI;
 import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Take-overs from Redis alone. Two nodes share one shard, so the second one gets all streams when the first one is killed. */
+/** Take-overs from Redis alone, and a node that stands still. Two nodes share one shard, so the second one gets all streams when the first one is killed. */
 class InterimIT {
 
     private static final String SHORT = "{\"live_max_events\":2}";
@@ -238,6 +241,35 @@ class InterimIT {
                         .size());
         assertTrue(second.log().stream().anyMatch(line -> line.contains("Redis alone serves")));
         assertFalse(isInterim(next));
+    }
+
+    @Test
+    void aPausedNodeDropsAChangeWhoseClientHasGoneElsewhere() throws Exception {
+        second = node("second");
+        assertEquals(201, second.api().put("orders", "{\"live_max_events\":1}").status());
+        URI address = URI.create(second.url());
+        Signals.send("STOP", second.pid());
+        try (Socket socket = new Socket(address.getHost(), address.getPort())) {
+            socket.getOutputStream()
+                    .write(
+                            ("PUT /v1/streams/orders HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: "
+                                            + SHORT.length() + "\r\n\r\n" + SHORT)
+                                    .getBytes(StandardCharsets.UTF_8));
+            socket.shutdownOutput();
+            assertEquals(
+                    200, first.api().put("orders", "{\"live_max_events\":3}").status());
+            Waiting.ms(2_100);
+            Signals.send("CONT", second.pid());
+            var unused = socket.getInputStream().readAllBytes();
+        }
+
+        assertEquals(
+                3,
+                second.api()
+                        .get(Api.stream("orders"))
+                        .json()
+                        .getJsonObject("settings")
+                        .getInteger("live_max_events"));
     }
 
     @Test

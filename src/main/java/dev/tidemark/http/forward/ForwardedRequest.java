@@ -128,7 +128,7 @@ final class ForwardedRequest {
     }
 
     /** Decides after the pause, because the client may go meanwhile, and this process may stand still for much longer. */
-    private void forwardLater() {
+    void forwardLater() {
         nodes.vertx.setTimer(LOOK_MS, id -> {
             if (withdrawn) {
                 return;

@@ -65,6 +65,7 @@ public final class Front {
     private final NodeConnections nodes;
     private final ForwardedHeaders headers;
     private final LinkRoute links;
+    private final Standstill standstill;
     private final int bodyBytesMax;
 
     /** Forwarded subscriptions. */
@@ -92,6 +93,7 @@ public final class Front {
         nodes = new NodeConnections(
                 vertx, shards, headers, options.trust(), http.timeouts().idleMs(), clock);
         links = new LinkRoute(options.calls());
+        standstill = new Standstill(vertx, clock);
         bodyBytesMax = http.limits().bodyBytesMax();
     }
 
@@ -188,7 +190,12 @@ public final class Front {
                 && exchange.target.isBelowStream("/tail")) {
             exchange.detour = new SlowTail(exchange, stream, request);
         }
-        request.forward();
+        if (!exchange.onlyReads() && standstill.hasJustEnded()) {
+            // An old change would undo newer ones. The pause shows whether its client has gone.
+            request.forwardLater();
+        } else {
+            request.forward();
+        }
     }
 
     /** A forwarded tail. If its shard is silent, the stream may still be a spread one, whose other members can answer. */
