@@ -1,6 +1,7 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.Trees;
+import dev.tidemark.livelog.RedisProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,10 +10,11 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * The classes of the server and of the commands as a JVM has them in memory, in a file beside the jar. Tests start hundreds of JVMs, and
+ * The classes of the server, of a node and of the commands as a JVM has them in memory, in a file beside the jar. Tests start hundreds of JVMs, and
  * each start takes half the processor time with it. Made by the first start after a build, from lists of classes, because
  * {@code ArchiveClassesAtExit} leaves out picocli's old class files.
  */
@@ -45,12 +47,17 @@ final class SharedClasses {
         Path work = Files.createTempDirectory("tidemark-classes");
         Path ofServer = work.resolve("server");
         Path ofCommands = work.resolve("commands");
+        Path ofNode = work.resolve("node");
         Process commands = silently("-XX:DumpLoadedClassList=" + ofCommands, "dev.tidemark.cli.Rehearsal");
-        useServer(work.resolve("data"), ofServer);
+        useServer(
+                work.resolve("data"),
+                ofServer,
+                Map.of("TIDEMARK_TIER_URL", work.resolve("tier").toUri().toString()));
+        useNode(work, ofNode);
         commands.onExit().join();
 
         Set<String> classes = new LinkedHashSet<>();
-        for (Path list : List.of(ofServer, ofCommands)) {
+        for (Path list : List.of(ofServer, ofNode, ofCommands)) {
             // Later JDKs number the classes, each list for itself, and name those of other class loaders with their
             // source.
             Files.readAllLines(list).stream()
@@ -66,7 +73,24 @@ final class SharedClasses {
         Trees.delete(work);
     }
 
-    private static void useServer(Path data, Path list) {
+    private static void useNode(Path work, Path list) throws IOException {
+        try (RedisProcess redis = RedisProcess.start()) {
+            useServer(
+                    work.resolve("node-data"),
+                    list,
+                    Map.of(
+                            "TIDEMARK_CLUSTER_NAME", "classes",
+                            "TIDEMARK_CLUSTER_SHARDS", "1",
+                            "TIDEMARK_CLUSTER_SECRET", "the-secret-of-a-node-that-only-loads-classes",
+                            "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort(),
+                            "TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port(),
+                            "TIDEMARK_REDIS_REPLICAS", "0",
+                            "TIDEMARK_TIER_URL",
+                                    work.resolve("node-tier").toUri().toString()));
+        }
+    }
+
+    private static void useServer(Path data, Path list, Map<String, String> settings) {
         ProcessBuilder builder = java(
                 "-XX:DumpLoadedClassList=" + list,
                 "-jar",
@@ -76,6 +100,7 @@ final class SharedClasses {
                 "0",
                 "--data",
                 data.toString());
+        builder.environment().putAll(settings);
         try (ServerProcess server = ServerProcess.of(data, builder)) {
             Api api = server.api();
             api.put("s", "{\"live_max_events\":1}");
