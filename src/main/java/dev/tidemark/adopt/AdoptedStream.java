@@ -146,6 +146,13 @@ final class AdoptedStream {
         return last == null ? Future.succeededFuture() : last.flush().onComplete(written -> last.end());
     }
 
+    /** Tells those who wait for a poll whether all is taken in. */
+    void answer(boolean isTakenIn) {
+        List<Promise<Boolean>> asked = List.copyOf(awaiting);
+        awaiting.clear();
+        asked.forEach(one -> one.complete(isTakenIn));
+    }
+
     /** Ends the writing of notes, because the stream is deleted or renamed. */
     void endNotes() {
         if (notes != null) {

@@ -186,6 +186,7 @@ public final class Adopter implements SourceLink.Listener {
     private void drop(AdoptedStream stream) {
         stream.removed = true;
         stream.endNotes();
+        stream.answer(false);
         byId.remove(stream.stream.id(), stream);
         queue.remove(stream);
         trims.forget(stream);
@@ -209,7 +210,7 @@ public final class Adopter implements SourceLink.Listener {
         });
     }
 
-    /** Polls the key of a stream. True when all is taken in that the key has now; false if this source has no such stream yet. */
+    /** Polls the key of a stream. True when all is taken in that the key has now; false if this source has no such stream, yet or any more. */
     public Future<Boolean> poll(LiveStream stream) {
         Promise<Boolean> ended = Promise.promise();
         loop.post(() -> {
@@ -456,8 +457,7 @@ public final class Adopter implements SourceLink.Listener {
             queue.addSoon(stream);
             return;
         }
-        stream.awaiting.forEach(asked -> asked.complete(true));
-        stream.awaiting.clear();
+        stream.answer(true);
         if (!open.untracked().isEmpty()) {
             stream.quietMs = active ? ACTIVE_MS : Math.min(QUIET_MS, Math.max(ACTIVE_MS, 2 * stream.quietMs));
             queue.addIn(stream, stream.quietMs);

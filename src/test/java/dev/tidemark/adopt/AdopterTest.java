@@ -316,4 +316,16 @@ class AdopterTest {
         assertTrue(source.keys.get("bounded").groups.isEmpty());
         assertFalse(adopter.has("bounded"));
     }
+
+    @Test
+    void aPollEndsWhenItsStreamLeaves() {
+        add("orders", 1, 10);
+        LiveStream orders = adopt("orders", Map.of());
+        loop.drain();
+        var polled = adopter.poll(orders);
+        var left = adopter.leave(orders);
+        pass(1_000);
+        assertTrue(left.succeeded());
+        assertEquals(false, polled.result());
+    }
 }

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -51,6 +52,8 @@ public final class AdoptedSources implements Sources {
     private static final String LEFT_KEYS = "left-keys";
     private static final String EXPIRE_AFTER = ";expire_after=";
     private static final long STOP_MS_MAX = 5_000;
+    /** Longest time for which an expiry waits for its source. Requests for the stream wait with it. */
+    private static final long POLL_MS_MAX = 2_000;
 
     /** Number of waiting keys from which health tells of them. A few always wait for a moment. */
     private static final int WAITING_KEYS_MANY = 100;
@@ -319,7 +322,10 @@ public final class AdoptedSources implements Sources {
     @Override
     public Future<Boolean> isStillGone(LiveStream stream) {
         return key(stream) == Key.GONE
-                ? CallerContext.of(vertx).here(poll(stream).map(polled -> key(stream) == Key.GONE))
+                ? CallerContext.of(vertx)
+                        .here(poll(stream).map(polled -> key(stream) == Key.GONE))
+                        .timeout(POLL_MS_MAX, TimeUnit.MILLISECONDS)
+                        .otherwise(false)
                 : Future.succeededFuture(false);
     }
 
