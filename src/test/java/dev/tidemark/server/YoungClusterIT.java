@@ -111,7 +111,9 @@ class YoungClusterIT {
             awaitIdle(api, NAMES.size() + 1);
             assertEquals(List.of(), inTier("run-"));
             try (PlainRedis plain = PlainRedis.at(redis.port())) {
-                assertEquals("0", plain.text("EVAL", "return #redis.call('KEYS', '*run-*')", "0"));
+                // The keys go once a stream is idle.
+                await(() -> plain.text("EVAL", "return #redis.call('KEYS', '*run-*')", "0")
+                        .equals("0"));
             }
             append(api, "grown", large);
             await(() -> !inTier("grown").isEmpty());
