@@ -1,5 +1,6 @@
 package dev.tidemark.shard.interim;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.StoredEnds;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
@@ -25,9 +26,12 @@ public final class Voucher {
         this.epoch = epoch;
     }
 
-    /** The beginning of a voucher. The number of renewals follows. */
+    /**
+     * The beginning of a voucher. The number of renewals follows. It is good only for a build that knows the same formats, because an interim
+     * owner doesn't see the tier's mark of a newer one.
+     */
     private static String head(long epoch, String history) {
-        return LAYOUT + " " + epoch + " " + history + " ";
+        return LAYOUT + "." + StoredFormat.newest() + " " + epoch + " " + history + " ";
     }
 
     /**
