@@ -276,6 +276,32 @@ class YoungStreamsIT {
         assertFalse(Files.exists(dir.resolve("new/needs-tier")));
     }
 
+    @Test
+    void retentionReachesIdleStreamsThatNobodyUses() throws IOException {
+        List<String> streams = List.of("aged", "kept", "sized");
+        for (String day : List.of("0d", "2d")) {
+            try (ServerProcess server = start("data", "TIDEMARK_TEST_CLOCK_OFFSET", day)) {
+                Api api = server.api();
+                api.put("aged", "{\"archive_max_age\":\"3d\",\"archive_max_bytes\":\"1GiB\"}");
+                api.put("kept", "{\"archive_max_age\":\"30d\",\"archive_max_bytes\":\"1GiB\"}");
+                streams.forEach(stream -> api.append(stream, lines(day, 1)));
+                awaitIdle(api, 3);
+                assertEquals(ServerProcess.TERMINATED, server.terminate());
+            }
+        }
+        assertEquals(List.of(), folders("data"));
+        try (ServerProcess server = start(
+                "data", "TIDEMARK_TEST_CLOCK_OFFSET", "9d", "TIDEMARK_STREAMS_DEFAULTS_ARCHIVE_MAX_BYTES", "1B")) {
+            await(() -> folders("data").equals(List.of("aged", "sized")));
+            Api api = server.api();
+            for (String stream : List.of("aged", "sized")) {
+                await(() -> api.seam(stream).getLong("archived_events") == 1);
+                assertEquals(lines("2d", 1), read(api, stream));
+            }
+            assertEquals(2, read(api, "kept").size());
+        }
+    }
+
     /** {@code -Dtidemark.keys=20000} writes so many keys, a thousand a second. */
     @Test
     void aRuleKeepsTheWholeHistoryOfShortLivedKeys() throws IOException, InterruptedException {
