@@ -61,7 +61,7 @@ final class ClusterHarness implements AutoCloseable {
             awaitAppends();
             young.awaitIdle();
             checkMarks(node, ledger);
-            young.beforeFault();
+            young.beforeFault(fault);
             long silenceMs = during(() -> inject(fault, node, ledger), ledger);
             young.afterFault(cluster.apiBeside(node), ledger);
             checkMarks(node, ledger);

@@ -2,13 +2,16 @@ package dev.tidemark.server;
 
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.ShardMap;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -39,6 +42,9 @@ final class ClusterYoungStreams implements AutoCloseable {
     private final LocalCluster cluster;
     private final ClusterMarks marks;
     private final List<List<ShortStream>> sets = new ArrayList<>();
+    /** Streams that were written while Redis was killed. One with an append in flight stays awake for ten minutes. */
+    private final Set<String> mayStayAwake = new HashSet<>();
+
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Future<?>> writing = new ArrayList<>();
 
@@ -91,25 +97,53 @@ final class ClusterYoungStreams implements AutoCloseable {
         return sets.stream().flatMap(List::stream).toList();
     }
 
-    /** Waits until all streams are idle. Only young streams can be. */
+    /** Waits until all streams are idle, but those that {@link #mayStayAwake}. Only young streams can be. */
     void awaitIdle() {
         if (WANTED) {
             int count = all().size();
+            Set<String> awake = new HashSet<>();
             Awaitility.await(count + " streams are idle, which needs a short TIDEMARK_MEMORY_IDLE_AFTER")
                     .atMost(WAIT_MAX)
                     .pollInterval(Duration.ofMillis(400))
                     .pollInSameThread()
-                    .until(cluster::idleStreams, idle -> idle >= count);
-            all().forEach(stream -> marks.idle(
-                    stream.name, stream.before.get(stream.before.size() - 1).id()));
+                    .until(
+                            () -> {
+                                // In this order, no stream counts twice.
+                                long idle = cluster.idleStreams();
+                                awake.clear();
+                                awake.addAll(excused());
+                                return idle + awake.size();
+                            },
+                            known -> known >= count);
+            all().stream()
+                    .filter(stream -> !awake.contains(stream.name))
+                    .forEach(stream -> marks.idle(
+                            stream.name,
+                            stream.before.get(stream.before.size() - 1).id()));
         }
     }
 
+    /** Those of {@link #mayStayAwake} whose events Redis still has. A list wakes no stream. */
+    private List<String> excused() {
+        return mayStayAwake.isEmpty()
+                ? List.of()
+                : cluster.api().get("/v1/streams?contains=short-&limit=1000").json().getJsonArray("streams").stream()
+                        .map(JsonObject.class::cast)
+                        .filter(stream -> stream.getLong("live_events", 0L) > 0)
+                        .map(stream -> stream.getString("stream"))
+                        .filter(mayStayAwake::contains)
+                        .toList();
+    }
+
     /** Begins to write the new set and the one before it, and doesn't wait. */
-    void beforeFault() {
+    void beforeFault(ClusterFault fault) {
         if (WANTED) {
-            write(sets.get(sets.size() - 1));
-            write(addSet());
+            for (List<ShortStream> set : List.of(sets.get(sets.size() - 1), addSet())) {
+                write(set);
+                if (fault == ClusterFault.REDIS_KILLED) {
+                    set.forEach(stream -> mayStayAwake.add(stream.name));
+                }
+            }
         }
     }
 
