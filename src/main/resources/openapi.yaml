@@ -276,7 +276,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Appended'}
         '202':
-          description: With `ack=archived`, the events are in the live log, but weren't archived within 10 seconds.
+          description: With `ack=archived`, the events are in the live log, but their fold has failed or taken more than 10 seconds.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Appended'}

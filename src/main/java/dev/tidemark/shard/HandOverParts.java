@@ -1,6 +1,5 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperStream;
@@ -34,11 +33,10 @@ record HandOverParts(
         return found.live().liveLog().isUndone();
     }
 
+    /** An interim owner can save nothing. If Redis has lost events, the fence of their stripe tells the next owner. */
     @Override
     public boolean hasUrgent() {
-        return tier == null
-                ? streams.stream().anyMatch(stream -> stream.foldSoonThrough().isAfter(Position.ZERO))
-                : tier.hasUrgent();
+        return tier != null && tier.hasUrgent();
     }
 
     @Override
@@ -54,7 +52,7 @@ record HandOverParts(
     @Override
     public Future<?> foldOpenStreams() {
         return Future.join(streams.stream()
-                .filter(stream -> stream.snapshot().isOpen())
+                .filter(stream -> tier != null && stream.snapshot().isOpen())
                 .map(fold::foldAll)
                 .toList());
     }

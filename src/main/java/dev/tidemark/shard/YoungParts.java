@@ -90,7 +90,7 @@ final class YoungParts implements IdleStreams.Keys {
         }
         IdleStreams all = IdleStreams.of(directory, queue, this, ids.ids);
         idle = all;
-        LOG.info("{} more streams are in the shared queue", all.count());
+        LOG.info("streams in the shared queue: {}", all.count());
         isReserved = () -> ids.ids.highMs() > 0;
         Set<Generation> registered = found.young().registered();
         for (StreamRecord stream :

@@ -187,6 +187,10 @@ class InterimIT {
         assertTrue(history.text().contains("object storage"), history::text);
         assertFalse(next.get(Api.stream("idle") + "/tail?n=3").json().getBoolean("complete"));
         assertEquals(503, next.fold("folder").status());
+        Api.Answer stored = next.send(next.request(Api.stream("only-in-redis") + "/events?ack=archived&finish=done")
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString("2")));
+        assertEquals(202, stored.status(), stored::text);
         assertEquals(204, next.delete("deleted").status());
         append(next, "deleted", "9");
         assertEquals(200, next.put("changed", "{\"live_max_events\":7}").status());
@@ -215,6 +219,8 @@ class InterimIT {
         assertEquals(
                 7,
                 next.get(Api.stream("changed")).json().getJsonObject("settings").getInteger("live_max_events"));
+        assertEquals(409, next.append("only-in-redis", List.of("3")).status());
+        assertTrue(second.log().stream().noneMatch(line -> line.contains("didn't stop in order")));
         second.assertCleanLog();
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.shard.interim;
 
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -67,6 +68,12 @@ public final class EndTable implements YoungStreams {
     /** The streams that weren't idle. */
     public List<StreamRecord> awake() {
         return Collections.unmodifiableList(awake);
+    }
+
+    /** The newest format that these streams prove to have begun. Only young streams can be idle. */
+    int storedFormat() {
+        int ofAwake = awake.stream().mapToInt(StreamRecord::storedFormat).max().orElse(1);
+        return idle.isEmpty() ? ofAwake : Math.max(ofAwake, StoredFormat.SHARED_QUEUE);
     }
 
     /** Null if a stream has none. */

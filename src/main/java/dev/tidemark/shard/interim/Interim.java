@@ -2,6 +2,7 @@ package dev.tidemark.shard.interim;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
@@ -46,6 +47,12 @@ public final class Interim implements ArchivedState, RecordStore {
                 Problem.Kind.UNAVAILABLE,
                 "the shard of stream '" + stream
                         + "' has a new owner, which hasn't got the archive from object storage yet; try again soon");
+    }
+
+    /** A gate that needs no tier for the formats that the shard has already. */
+    public FormatGate gate(FormatGate ofNode) {
+        int begun = table.storedFormat();
+        return format -> format <= begun ? Future.succeededFuture() : ofNode.begin(format);
     }
 
     /** The archive for readers. */

@@ -151,7 +151,11 @@ public final class TakeOver {
                             claims,
                             young);
                 }))
-                .map(found -> new SharedState(vertx, found, formats, epoch, claiming.interim));
+                .map(found -> {
+                    Interim interim = claiming.interim;
+                    return new SharedState(
+                            vertx, found, interim == null ? formats : interim.gate(formats), epoch, interim);
+                });
     }
 
     /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */
