@@ -134,7 +134,7 @@ archive:
   # Events are archived in compressed blocks. Versions that don't know blocks refuse such data: with false, you can
   # still go back to one after an upgrade. Blocks that exist are read in any case.
   blocks: true
-  # For very many small streams on a single server: new streams share one queue and one force, and get a folder only when their
+  # For very many small streams: new streams share one queue and one force, and get a folder only when their
   # archive is larger than this. Such a stream costs next to nothing while it is idle. 64KiB suits most uses. Versions that don't know
   # the shared queue refuse the data from then on. none, or 1KiB to 256KiB; none with blocks: false.
   young_bytes: none

@@ -68,7 +68,14 @@ final class RestoreCommand implements Callable<Integer> {
             List<String> leftOut = OfflineRestore.run(store, data, this::report, terminal::note);
             leftOut.forEach(terminal::note);
             members = leftOut.size();
-            List<String> unrecorded = new BackupCheck(store).unrecorded();
+            BackupCheck check = new BackupCheck(store);
+            if (check.isOfShard()) {
+                terminal.note("this is one shard of a cluster; the streams of the others aren't restored");
+            }
+            if (hasQueue) {
+                terminal.print("streams in the shared queue: " + OfflineRestore.young(data) + "\n");
+            }
+            List<String> unrecorded = check.unrecorded();
             unrecorded.forEach(terminal::note);
             damaged = damagedStreams.size() + unrecorded.size();
             expired = OfflineRestore.expired(data, System.currentTimeMillis());

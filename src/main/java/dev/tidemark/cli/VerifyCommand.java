@@ -157,7 +157,7 @@ final class VerifyCommand implements Callable<Integer> {
             if (check.run(stream, this::checked) == 0 && !hasQueue && (stream != null || !check.isOfShard())) {
                 throw CommandFailure.refused("there is no backup of "
                         + (stream == null ? "any stream" : "a stream '" + Problem.quote(stream) + "'") + " in "
-                        + where);
+                        + where + check.hintAtShards());
             }
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--backup: " + e.getMessage());

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -76,6 +77,22 @@ public final class OfflineRestore {
      * finished doesn't count: it may have had appends since the backup, so its time begins anew. Blocks.
      */
     public static long expired(Path directory, long nowMs) throws IOException {
+        return count(
+                directory,
+                stream -> stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
+                        && lifetimeMs != Units.NONE
+                        && stream.record.idleFromMs() <= nowMs - lifetimeMs
+                        && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs);
+    }
+
+    /** Counts the restored streams that lie in the shared queue. Blocks. */
+    public static long young(Path directory) throws IOException {
+        return count(directory, Found::isYoung);
+    }
+
+    private record Found(StreamRecord record, boolean isYoung, Supplier<ArchiveReader> archive) {}
+
+    private static long count(Path directory, Predicate<Found> counts) throws IOException {
         try (DataDirectory data = DataDirectory.open(directory);
                 Archive archives = new Archive(data.archive(), LIMITS)) {
             StreamRecords records = new StreamRecords(data.archive());
@@ -83,17 +100,12 @@ public final class OfflineRestore {
             SharedQueue queue = new SharedFiles(data, records, archives).openIfThere(folders);
             Set<StreamId> moved = folders.stream().map(StreamRecord::id).collect(Collectors.toSet());
             return Stream.concat(
-                            folders.stream(),
-                            queue.streams(all -> true).stream().filter(young -> !moved.contains(young.id())))
-                    .filter(record -> record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
-                            && lifetimeMs != Units.NONE
-                            && record.idleFromMs() <= nowMs - lifetimeMs
-                            && endedMs(
-                                            record,
-                                            () -> moved.contains(record.id())
-                                                    ? archives.stream(record)
-                                                    : Objects.requireNonNull(queue.archive(record.id())))
-                                    <= nowMs - lifetimeMs)
+                            folders.stream().map(record -> new Found(record, false, () -> archives.stream(record))),
+                            queue.streams(all -> true).stream()
+                                    .filter(record -> !moved.contains(record.id()))
+                                    .map(record -> new Found(
+                                            record, true, () -> Objects.requireNonNull(queue.archive(record.id())))))
+                    .filter(counts)
                     .count();
         }
     }

@@ -101,6 +101,13 @@ public final class BackupCheck {
         return TierOwner.wasAppointed(store);
     }
 
+    /** The end of a message about a store without streams: where a cluster has them. Empty if the store isn't the tier of one. */
+    public String hintAtShards() throws IOException {
+        return store.list("shard-0/", "", 1).isEmpty()
+                ? ""
+                : "; this is the tier of a cluster, which has its streams in /shard-0 and so on";
+    }
+
     private Checked checkMembers(StreamRecord whole) throws IOException {
         BackedMembers backed = BackedMembers.of(store, whole);
         List<String> damage = new ArrayList<>(backed.damage());

@@ -7,8 +7,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -81,6 +83,10 @@ public final class DirectoryStore implements ObjectStore {
             if (!top.toString().equals(e.getFile())) {
                 throw e;
             }
+        } catch (NotDirectoryException e) {
+            throw new IOException(e.getFile() + " isn't a directory", e);
+        } catch (FileSystemException e) {
+            throw new IOException(Disk.failed(root + " can't be read", e).getMessage(), e);
         }
         return found.stream().sorted(Comparator.comparing(Stored::name)).toList();
     }

@@ -179,7 +179,10 @@ public final class Restore {
             }
         }
         if (count == 0 && !hasQueue) {
-            throw new IOException(leftOut.isEmpty() ? "there is no backup with a stream" : String.join("; ", leftOut));
+            throw new IOException(
+                    leftOut.isEmpty()
+                            ? "there is no backup with a stream" + new BackupCheck(store).hintAtShards()
+                            : String.join("; ", leftOut));
         }
     }
 

@@ -56,6 +56,7 @@ class RestoreExpiryIT {
                 .succeeded()
                 .text();
         assertTrue(said.endsWith("1 stream and the shared queue restored; 2 will expire at the first start\n"), said);
+        assertTrue(said.contains("streams in the shared queue: 4\n"), said);
         assertTrue(Files.isDirectory(data.resolve("archive/moved")));
         assertEquals(0, expiredAfter(data, Duration.ofMinutes(-90)));
         assertEquals(3, expiredAfter(data, Duration.ofDays(1)));

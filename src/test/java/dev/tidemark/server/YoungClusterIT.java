@@ -2,9 +2,12 @@ package dev.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -159,6 +162,12 @@ class YoungClusterIT {
             await(() -> inTier("run-").isEmpty());
             node.assertCleanLog();
         }
+        ObjectStore tier = new DirectoryStore(dir.resolve("tier"));
+        String refusal = assertThrows(
+                        IOException.class,
+                        () -> OfflineRestore.run(tier, dir.resolve("restored"), stream -> {}, progress -> {}))
+                .getMessage();
+        assertTrue(refusal.contains("/shard-0"), refusal);
     }
 
     @Test
