@@ -227,7 +227,8 @@ public final class Catalog {
         });
     }
 
-    private <T> Future<T> inTurn(CatalogEntry stream, Supplier<Future<T>> write) {
+    /** Runs a task while no other write of the record is under way. Fails if the stream is deleted. */
+    public <T> Future<T> inTurn(CatalogEntry stream, Supplier<Future<T>> write) {
         return writes.run(
                 stream.id(),
                 () -> stream.hasEnded

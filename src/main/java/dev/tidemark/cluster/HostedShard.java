@@ -92,7 +92,11 @@ public final class HostedShard {
      */
     public Future<Void> leave(boolean inOrder) {
         Shard shard = running;
-        return shard == null ? Future.succeededFuture() : shard.handOver().leave(inOrder);
+        if (shard == null) {
+            return Future.succeededFuture();
+        }
+        return (inOrder ? shard.retelling.beforeHandOver() : Future.succeededFuture())
+                .transform(told -> shard.handOver().leave(inOrder));
     }
 
     /** True from the beginning of {@link #stop} on. Any thread. */

@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,6 +126,11 @@ public final class StreamDirectory implements Streams {
 
     private void tell(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
+    }
+
+    /** See {@link Catalog#inTurn}. */
+    public Future<Void> whileUnchanged(KeeperStream stream, Supplier<Future<Void>> task) {
+        return catalog.inTurn(stream.entry, task);
     }
 
     /** See {@link Catalog#conflicts}. */

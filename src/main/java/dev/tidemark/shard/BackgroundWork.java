@@ -155,6 +155,17 @@ final class BackgroundWork implements Orphans.Ports {
                 }));
     }
 
+    /** Begins to see to it that the owner after an interim one finds the records of all streams. */
+    void keep(Retelling records) {
+        every(
+                VOUCH_MS,
+                "the records of streams can't be written",
+                () -> records.ifRedisHasChanged().otherwise(failure -> {
+                    LOG.debug("Redis may lack records of streams: {}", failure.getMessage());
+                    return null;
+                }));
+    }
+
     /** Begins the upkeep of the shared queue, if there is one. */
     void tend(YoungParts young, SafeMark prunable, FormatGate formats) {
         if (young.exist()) {

@@ -47,6 +47,11 @@ record EndPorts(Shard shard, TierSync tier) implements EndNotes.Ports {
     }
 
     @Override
+    public Future<Void> retell() {
+        return shard.retelling.run();
+    }
+
+    @Override
     public Future<?> pause(long ms) {
         return shard.vertx.timer(Math.max(1, ms));
     }

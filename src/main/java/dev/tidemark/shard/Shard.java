@@ -95,6 +95,7 @@ public final class Shard {
             Math.toIntExact(Math.max(2, Math.min(16, Runtime.getRuntime().maxMemory() / (64 << 20))));
 
     final Archiving archiving = new Archiving(this);
+    public final Retelling retelling = new Retelling(this);
     final Vertx vertx;
     private final ShardOptions options;
     final ShardState state;
@@ -348,6 +349,8 @@ public final class Shard {
         if (interim == null) {
             background.start(audits, tier, idleMs);
             background.tend(young, prunable, state.formats());
+        } else {
+            background.keep(retelling);
         }
         if (ends != null) {
             streams.watch(ends::changed);

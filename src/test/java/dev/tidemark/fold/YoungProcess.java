@@ -213,6 +213,12 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
             world.trace(stream.id() + " may be trimmed up to " + ends.trimmable(stream.id()));
         }
 
+        /** This simulation keeps the records apart from Redis. */
+        @Override
+        public Future<Void> retell() {
+            return Future.succeededFuture();
+        }
+
         @Override
         public Future<?> pause(long ms) {
             Promise<Void> over = Promise.promise();

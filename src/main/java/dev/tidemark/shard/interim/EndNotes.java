@@ -61,6 +61,9 @@ public final class EndNotes {
         /** Says that more of a stream may be trimmed. */
         void noted(KeeperStream stream);
 
+        /** Tells Redis again of the creations, changes and deletions that it has lost. */
+        Future<Void> retell();
+
         Future<?> pause(long ms);
     }
 
@@ -212,7 +215,7 @@ public final class EndNotes {
     public Future<Void> vouch() {
         // A stream that moves is awake before it leaves the young ones, so those come first.
         return voucher.renew(
-                this::checkRegistry,
+                () -> shard.retell().compose(told -> checkRegistry()),
                 () -> writeAll(shard.youngNames())
                         .compose(young -> writeAll(shard.awake().stream()
                                 .filter(stream -> !stream.mayBecomeIdle())

@@ -17,8 +17,11 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.StreamEnd;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.stripe.Mint;
 import dev.tidemark.livelog.LiveLogAdmin;
+import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
+import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
@@ -73,12 +76,29 @@ public final class Interim implements ArchivedState, RecordStore {
         EndText found = table.of(stream.id());
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
-        return reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1)
-                .compose(above -> archived.once().isAfter(archived.watermark())
+        Future<Boolean> hidesLoss = found == null || !found.copied().isBefore(archived.watermark())
+                ? Future.succeededFuture(false)
+                : reader.state(stream.stripe(stripe)).map(key -> hidesLoss(found, key));
+        Future<LiveLogPage> range = reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1);
+        return Future.all(hidesLoss, range)
+                .map(both -> range.result())
+                .compose(above -> hidesLoss.result()
+                                || archived.once().isAfter(archived.watermark())
                                 || (!above.events().isEmpty()
                                         && !follows(archived, above.events().get(0)))
                         ? Future.failedFuture(needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
                         : Future.succeededFuture(archived));
+    }
+
+    /**
+     * True if Redis has lost events that the end counts, and that the tier may lack. An opening would take them for archived, and its fence
+     * would remove the mark by which the next owner sees the loss.
+     */
+    static boolean hidesLoss(EndText end, LiveLogState key) {
+        Finish finish = end.end().finish();
+        Position held = Position.max(end.copied(), key.last());
+        return (finish != null && finish.id().isAfter(held))
+                || (!Mint.isFence(key.lastGenerated()) && key.lastGenerated().isAfter(held));
     }
 
     private static boolean follows(Archived archived, Event next) {

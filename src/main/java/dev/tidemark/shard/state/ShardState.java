@@ -100,6 +100,11 @@ public interface ShardState {
     /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
     void removed(StreamId stream, int stripes, @Nullable TierSync tier);
 
+    /** Stores this owner's tombstones once more, if they are in Redis, which may have lost them. */
+    default Future<?> buryAgain() {
+        return Future.succeededFuture();
+    }
+
     /** Drops a tombstone, once the tier has nothing of its stream any more. */
     Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk);
 

@@ -14,7 +14,9 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,9 @@ final class SharedState implements ShardState {
     private final RedisLiveLog liveLog;
     private final long epoch;
     private final @Nullable Interim interim;
+
+    /** The texts of the tombstones that this owner has given to Redis, until the tier has nothing of their streams. */
+    private final Map<StreamId, String> tombstones = new ConcurrentHashMap<>();
 
     SharedState(Vertx vertx, Found found, FormatGate formats, long epoch, @Nullable Interim interim) {
         this.epoch = epoch;
@@ -66,7 +71,7 @@ final class SharedState implements ShardState {
 
     @Override
     public RecordStore records(RecordStore onDisk, Awake awake, @Nullable TierSync tier) {
-        return new SharedStreamStore(vertx, onDisk, awake, liveLog, tier);
+        return new SharedStreamStore(vertx, onDisk, awake, liveLog, tier, tombstones::put);
     }
 
     /** The whole cluster decides, because each node may be the next owner. */
@@ -81,8 +86,17 @@ final class SharedState implements ShardState {
         found.records().remove(stream);
     }
 
+    /** One that is dropped meanwhile may stay. The next owner drops it again. */
+    @Override
+    public Future<?> buryAgain() {
+        return Future.join(tombstones.entrySet().stream()
+                .map(one -> liveLog.bury(one.getKey(), one.getValue()))
+                .toList());
+    }
+
     @Override
     public Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk) {
+        tombstones.remove(stream);
         return liveLog.dropTombstone(stream);
     }
 

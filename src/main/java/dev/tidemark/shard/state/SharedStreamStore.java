@@ -5,12 +5,14 @@ import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +28,17 @@ final class SharedStreamStore implements RecordStore {
     private final ShardState.Awake awake;
     private final RedisLiveLog liveLog;
     private final @Nullable TierSync tier;
+    private final BiConsumer<StreamId, String> onBuried;
 
+    /** @param onBuried is told of each tombstone that counts, with its text */
     SharedStreamStore(
-            Vertx vertx, RecordStore local, ShardState.Awake awake, RedisLiveLog liveLog, @Nullable TierSync tier) {
+            Vertx vertx,
+            RecordStore local,
+            ShardState.Awake awake,
+            RedisLiveLog liveLog,
+            @Nullable TierSync tier,
+            BiConsumer<StreamId, String> onBuried) {
+        this.onBuried = onBuried;
         this.vertx = vertx;
         this.local = local;
         this.awake = awake;
@@ -56,10 +66,12 @@ final class SharedStreamStore implements RecordStore {
 
     @Override
     public Future<Void> bury(StreamRecord record) {
-        return written(() -> liveLog.bury(record.id(), RecordText.file(record.tombstone())), false)
+        String text = RecordText.file(record.tombstone());
+        return written(() -> liveLog.bury(record.id(), text), false)
                 .compose(buried -> local.bury(record)
                         .recover(failure -> written(() -> liveLog.dropTombstone(record.id()), true)
-                                .compose(undone -> Future.failedFuture(failure))));
+                                .compose(undone -> Future.failedFuture(failure))))
+                .onSuccess(buried -> onBuried.accept(record.id(), text));
     }
 
     @Override
