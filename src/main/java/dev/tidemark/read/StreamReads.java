@@ -180,9 +180,10 @@ public final class StreamReads implements Reads, Audits.Port {
         return id;
     }
 
+    /** No use of the stream: a list that is asked for time and again would keep its streams awake. */
     @Override
     public Future<Seam> seam(StreamName name) {
-        return with(
+        return look(
                 name,
                 source -> source.snapshot().isOpen() || source.stream().isIdleAndWhole()
                         ? seams.read(source)
@@ -314,18 +315,24 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private <T> Future<T> with(StreamName name, Function<StreamSource, Future<T>> read) {
+        return look(name, source -> {
+            source.stream().used();
+            return read.apply(source);
+        });
+    }
+
+    private <T> Future<T> look(StreamName name, Function<StreamSource, Future<T>> read) {
         LiveStream stream = ports.streams().find(name);
         Future<Void> expiry = stream == null ? null : ports.streams().expireIfDue(stream);
         return expiry == null
-                ? with(name, stream, read)
-                : expiry.compose(decided -> with(name, ports.streams().find(name), read));
+                ? look(name, stream, read)
+                : expiry.compose(decided -> look(name, ports.streams().find(name), read));
     }
 
-    private <T> Future<T> with(StreamName name, @Nullable LiveStream stream, Function<StreamSource, Future<T>> read) {
+    private <T> Future<T> look(StreamName name, @Nullable LiveStream stream, Function<StreamSource, Future<T>> read) {
         if (stream == null || stream.isDeleted()) {
             return Future.failedFuture(Problem.noStream(name));
         }
-        stream.used();
         try {
             return read.apply(source(stream));
         } catch (Problem deletedMeanwhile) {

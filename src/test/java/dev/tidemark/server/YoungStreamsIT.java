@@ -76,7 +76,11 @@ class YoungStreamsIT {
     }
 
     private static void awaitIdle(Api api, int streams) {
-        await(() -> api.get("/metrics").text().contains("\ntidemark_streams_idle " + streams + ".0\n"));
+        await(() -> areIdle(api, streams));
+    }
+
+    private static boolean areIdle(Api api, int streams) {
+        return api.get("/metrics").text().contains("\ntidemark_streams_idle " + streams + ".0\n");
     }
 
     private static List<String> keys(ServerProcess server) throws IOException {
@@ -131,7 +135,7 @@ class YoungStreamsIT {
                 assertEquals(201, api.append("followed", List.of("21")).status());
                 assertEquals(21, follower.awaitEvents(21).size());
             }
-            awaitIdle(api, 5);
+            await(() -> api.get("/v1/streams").status() == 200 && areIdle(api, 5));
             await(() -> keys(server).stream().allMatch(key -> key.contains("striped") || !key.contains("{")));
             assertEquals(List.of("striped"), folders("data"));
 
