@@ -208,6 +208,13 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public Future<Created> put(StreamName name, Map<Setting, ?> changed) {
+        // No round may have looked at an idle stream yet, and a longer lifetime would bring it back.
+        KeeperStream known = find(name);
+        Future<Void> expiry = known != null && known.isIdle() ? expireIfDue(known) : null;
+        return expiry == null ? putInTurn(name, changed) : expiry.compose(decided -> putInTurn(name, changed));
+    }
+
+    private Future<Created> putInTurn(StreamName name, Map<Setting, ?> changed) {
         return changes.run(name, () -> {
             KeeperStream there = find(name);
             if (there == null) {

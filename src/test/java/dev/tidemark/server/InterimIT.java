@@ -226,6 +226,24 @@ class InterimIT {
     }
 
     @Test
+    void aLongerLifetimeDoesNotBringAnExpiredIdleStreamBack() throws IOException {
+        second = node("second");
+        Api api = first.api();
+        assertEquals(
+                201,
+                post(api, Api.stream("short") + "/events?expire_after=6s", "1").status());
+        long overMs = System.currentTimeMillis() + 6_500;
+        await(() -> redis.ask("HEXISTS", "{tidemark.0}:streams", "short").equals(List.of("0")));
+        takeTierAway();
+        first.kill();
+
+        Api next = second.api();
+        await(() -> isInterim(next) && System.currentTimeMillis() > overMs);
+        assertEquals(201, next.put("short", "{\"expire_after\":\"1h\"}").status());
+        assertEquals(List.of(), read(next, "short"));
+    }
+
+    @Test
     void readsOfALargeShardWaitForItsArchives() throws IOException {
         Api api = first.api();
         append(api, "idle", "1", "2");
