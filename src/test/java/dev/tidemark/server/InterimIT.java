@@ -330,6 +330,10 @@ class InterimIT {
         String runId = redis.ask("INFO", "server").toString().replaceAll("(?s).*run_id:(\\w+).*", "$1");
         await(() -> redis.ask("HGET", "{tidemark.0}:ends", "").toString().contains(runId)
                 && redis.ask("EXISTS", key).equals(List.of("1")));
+        // The mark of the loss must outlast one more fence.
+        List<String> marked = redis.ask("XINFO", "STREAM", key);
+        redis.ask("CLIENT", "KILL", "TYPE", "normal");
+        await(() -> !redis.ask("XINFO", "STREAM", key).equals(marked));
         append(api, "new", "2");
         first.kill();
 

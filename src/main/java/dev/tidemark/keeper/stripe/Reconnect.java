@@ -76,7 +76,8 @@ public final class Reconnect {
     Future<List<Event>> resume(StripeAppender appender) {
         hasLess = false;
         Position lastEntry = memory.lastEntry();
-        boolean stillLacking = memory.lastOrdinal() == lackingSince && memory.hasUnfolded();
+        // A fold doesn't end this, because the next owner of a cluster's shard has only what was uploaded.
+        boolean stillLacking = memory.lastOrdinal() == lackingSince;
         boolean lossPending = memory.hasPassedOverLast() || stillLacking;
         List<Event> found = new ArrayList<>();
         return new LastIdRepair(
