@@ -27,7 +27,13 @@ public final class CopiedEntries {
             for (int i = 0; i < entries.count(); i++) {
                 ByteBuffer entry = ByteBuffer.wrap(entries.slab(), entries.payloadStart(i), entries.payloadLength(i));
                 Head head = Objects.requireNonNull(Head.read(entry), "an entry of the shared queue has no head");
-                heads.put(head.name(), head);
+                // The removal of an earlier incarnation may follow the entries of the present one.
+                heads.merge(
+                        head.name(),
+                        head,
+                        (known, next) -> next.kind() == Head.Kind.STREAM || next.generation() == known.generation()
+                                ? next
+                                : known);
                 bodies.put(entries.ms(i), SharedLog.rest(entry));
             }
         }
