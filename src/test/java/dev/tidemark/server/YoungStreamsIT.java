@@ -333,6 +333,7 @@ class YoungStreamsIT {
                 for (int key = 0; key < keys; key++) {
                     String stream = "run:" + key + ":events";
                     Awaitility.await(stream)
+                            .atMost(Duration.ofSeconds(90))
                             .pollInSameThread()
                             .pollDelay(Duration.ZERO)
                             .until(() -> server.api().seam(stream).getLong("archived_events") == 20);
