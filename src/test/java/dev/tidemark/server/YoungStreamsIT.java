@@ -345,11 +345,19 @@ class YoungStreamsIT {
                 Api api = server.api();
                 for (int key = 0; key < keys; key++) {
                     String start = "{\"n\":\"" + key + "/";
+                    String stream = "run:" + key + ":events";
+                    // No answer is complete before the first look at the key.
+                    List<String> history = Awaitility.await(stream)
+                            .atMost(Duration.ofSeconds(90))
+                            .pollInSameThread()
+                            .pollDelay(Duration.ZERO)
+                            .ignoreException(IllegalStateException.class)
+                            .until(() -> read(api, stream), whole -> true);
                     assertEquals(
                             IntStream.range(0, 20)
                                     .mapToObj(n -> start + n + "\"}")
                                     .toList(),
-                            read(api, "run:" + key + ":events"));
+                            history);
                 }
                 assertEquals(List.of(), folders("data"));
                 // A key that is written anew gives its past another name, and so a folder.
