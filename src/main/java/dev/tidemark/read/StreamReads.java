@@ -180,7 +180,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return id;
     }
 
-    /** No use of the stream: a list that is asked for time and again would keep its streams awake. */
+    /** Doesn't count as a use. Otherwise a list that is polled would keep its streams awake. */
     @Override
     public Future<Seam> seam(StreamName name) {
         return look(

@@ -146,22 +146,21 @@ final class BackgroundWork implements Orphans.Ports {
             ends.writeDue();
             return Future.succeededFuture();
         });
-        every(
-                VOUCH_MS,
-                "the ends of streams can't be written",
-                () -> ends.vouch().otherwise(failure -> {
-                    LOG.debug("the next owner may need the tier: {}", failure.getMessage());
-                    return null;
-                }));
+        forNextOwner("the ends of streams can't be written", ends::vouch);
     }
 
     /** Begins to see to it that the owner after an interim one finds the records of all streams. */
     void keep(Retelling records) {
+        forNextOwner("the records of streams can't be written", records::ifRedisHasChanged);
+    }
+
+    /** A failure is no warning, because each outage of Redis causes one, and is reported elsewhere. */
+    private void forNextOwner(String what, Supplier<Future<Void>> write) {
         every(
                 VOUCH_MS,
-                "the records of streams can't be written",
-                () -> records.ifRedisHasChanged().otherwise(failure -> {
-                    LOG.debug("Redis may lack records of streams: {}", failure.getMessage());
+                what,
+                () -> write.get().otherwise(failure -> {
+                    LOG.debug("{}: {}", what, failure.getMessage());
                     return null;
                 }));
     }

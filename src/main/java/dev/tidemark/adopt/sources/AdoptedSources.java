@@ -379,7 +379,7 @@ public final class AdoptedSources implements Sources {
         return verticle == null ? 0 : verticle.adopter().status(stream).behind();
     }
 
-    /** Polls the key of an adopted stream now. True when all is taken in that the key has; false if the adoption hasn't begun yet. */
+    /** Polls the key of an adopted stream now. True when all is taken in that the key has; false if the adoption hasn't begun yet, or has ended. */
     public Future<Boolean> poll(LiveStream stream) {
         Adoption adoption = stream.adoption();
         return adoption == null
