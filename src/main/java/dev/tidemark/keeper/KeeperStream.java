@@ -11,7 +11,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.KnownLoss;
@@ -176,10 +175,10 @@ public final class KeeperStream implements LiveStream {
         return entry.record().storedFormat() >= StoredFormat.LIFETIMES;
     }
 
-    /** Runs an append, so that the stream doesn't expire meanwhile. */
+    /** Runs an append, so that the stream doesn't expire meanwhile. A stream without a lifetime may get one at any moment. */
     public <T> Future<T> guarded(CallerContext callers, Supplier<Future<T>> append) {
         touch();
-        return settings().expireAfterMs() == Units.NONE ? append.get() : gate.pass(callers, append);
+        return gate.pass(callers, append);
     }
 
     /** The reason why the stream can't be finished; null if it can. */

@@ -7,6 +7,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +20,19 @@ public final class FakePacks {
         UNDER_FIRST_ID,
         /** Redis judges packs by their own ids, without the entry that comes first. */
         NO_GUARD,
-        /** A fence is set at the first event of a pack that may still arrive, and so below its last one. */
+        /**
+         * A fence is set at the first event of a pack that may still arrive, and so below its last one. That happens only to the newest
+         * append: no guard entry could keep out a later one, which lies wholly above such a fence.
+         */
         LOW_FENCE
     }
 
     private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
     /** The newest packed append of each stripe, stored or not. */
     private final Map<StripeId, NewEntries> newest = new HashMap<>();
+
+    /** The newest append of each stripe, packed or not. */
+    private final Map<StripeId, NewEntries> last = new HashMap<>();
 
     private int eventsMin = Integer.MAX_VALUE;
     private int packBytes;
@@ -57,14 +64,14 @@ public final class FakePacks {
     }
 
     NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
-        if (events.size() < eventsMin) {
-            return new NewEntries(events, List.of(), sharedBefore);
+        NewEntries entries = events.size() < eventsMin
+                ? new NewEntries(events, List.of(), sharedBefore)
+                : NewEntries.packed(stripe.index(), events, sharedBefore, packBytes);
+        last.put(stripe, entries);
+        if (!entries.packs().isEmpty()) {
+            newest.put(stripe, entries);
         }
-        NewEntries packed = NewEntries.packed(stripe.index(), events, sharedBefore, packBytes);
-        if (!packed.packs().isEmpty()) {
-            newest.put(stripe, packed);
-        }
-        return packed;
+        return entries;
     }
 
     void append(FakeKey key, NewEntries entries) {
@@ -78,7 +85,8 @@ public final class FakePacks {
     }
 
     void fence(StripeId stripe, FakeKey key, Position fence) {
-        Position inside = bugs.contains(Bug.LOW_FENCE) ? insideUnstored(stripe, key) : null;
+        boolean isLow = bugs.contains(Bug.LOW_FENCE) && Objects.equals(last.get(stripe), newest.get(stripe));
+        Position inside = isLow ? insideUnstored(stripe, key) : null;
         key.fence(inside == null ? fence : inside);
     }
 

@@ -33,6 +33,11 @@ class LifeSimulationTest {
         assertTrue(ends >= SEEDS);
     }
 
+    @Test
+    void anExpiryWaitsForAnAppendThatBeganBeforeTheStreamHadALifetime() {
+        assertTrue(run(971, LifeSimulation.Mutant.NONE) > 0);
+    }
+
     @ParameterizedTest
     @EnumSource(value = LifeSimulation.Mutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     void aBugIsFound(LifeSimulation.Mutant mutant) {
