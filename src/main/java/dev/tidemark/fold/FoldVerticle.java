@@ -98,7 +98,7 @@ final class FoldVerticle extends VerticleBase {
     void copySeam(LiveStream stream) {
         post(() -> {
             StreamFold fold = folds.get(stream.id());
-            if (fold != null && !stream.isDeleted()) {
+            if (fold != null && !stopped && !stream.isDeleted()) {
                 cycle.copySeam(fold);
             }
         });
@@ -176,7 +176,11 @@ final class FoldVerticle extends VerticleBase {
 
     /** Runs a task on the fold after a delay, unless the fold has stopped by then. */
     void later(long delayMs, Runnable task) {
-        post(() -> vertx.setTimer(delayMs, timer -> task.run()));
+        post(() -> vertx.setTimer(delayMs, timer -> {
+            if (!stopped) {
+                task.run();
+            }
+        }));
     }
 
     /** Forgets a stream whose archive is gone. On the fold. */

@@ -146,6 +146,46 @@ class FoldWorkersTest {
         }
     }
 
+    /** The answer of Redis would find the lane's thread gone. */
+    @Test
+    void aLaneThatHasEndedBeginsNoCallToRedis() throws Exception {
+        FakeLiveLog liveLog = new FakeLiveLog();
+        FixedStream stream = new FixedStream(new StreamId(new StreamName("left"), new Generation(1)), Map.of());
+        MemoryArchive archive = new MemoryArchive(stream.id().generation());
+        ArchiveContract.fold(archive, stream.id().generation(), Sample.run(0, 1, 3));
+        FoldPorts ports = new FoldPorts(
+                new KeeperWorld(Map.of()),
+                liveLog,
+                liveLog,
+                id -> archive,
+                new Windows(),
+                SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
+                FakeClock.atStart());
+        Vertx vertx = Vertx.vertx();
+        try {
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            await(lanes.deploy(vertx, id -> {}));
+            await(lanes.requests(stream, 0));
+            FoldVerticle lane = lanes.of(stream.id());
+            for (int ended = 0; ended < 2; ended++) {
+                lanes.copySeam(stream);
+                lane.later(1, () -> liveLog.copySeam(stream.id(), archive.watermark()));
+                await(lane.quiet(stream.id()));
+                await(vertx.timer(200));
+                await(lane.quiet(stream.id()));
+                assertEquals(
+                        2,
+                        liveLog.trace().stream()
+                                .filter(line -> line.startsWith("copySeam"))
+                                .count());
+                lanes.end();
+            }
+        } finally {
+            await(vertx.close());
+        }
+    }
+
     @Test
     void theHistoryOfAnAdoptedStreamGoesOnUnderAnotherName() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
