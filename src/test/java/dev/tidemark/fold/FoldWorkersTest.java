@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,16 +55,8 @@ class FoldWorkersTest {
     void manyStreamsThatWaitedForOneAreFoldedOneAfterTheOther() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
         Map<StreamId, ArchiveAppender> archives = new ConcurrentHashMap<>();
-        KeeperWorld keepers = new KeeperWorld(Map.of());
-        FoldPorts ports = new FoldPorts(
-                keepers,
-                liveLog,
-                liveLog,
-                id -> archives.computeIfAbsent(id, unknown -> new MemoryArchive(id.generation())),
-                new Windows(),
-                SafeMark.NOT_NEEDED,
-                SafeMark.NOT_NEEDED,
-                FakeClock.atStart());
+        FoldPorts ports =
+                ports(liveLog, id -> archives.computeIfAbsent(id, unknown -> new MemoryArchive(id.generation())));
         Vertx vertx = Vertx.vertx();
         try {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
@@ -93,17 +86,8 @@ class FoldWorkersTest {
     @Test
     void aRequestAfterADeletionOrAStopIsToldTheReason() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
-        KeeperWorld keepers = new KeeperWorld(Map.of());
         AtomicReference<ArchiveStreamStore> store = new AtomicReference<>();
-        FoldPorts ports = new FoldPorts(
-                keepers,
-                liveLog,
-                liveLog,
-                id -> store.get().archive(id),
-                new Windows(),
-                SafeMark.NOT_NEEDED,
-                SafeMark.NOT_NEEDED,
-                FakeClock.atStart());
+        FoldPorts ports = ports(liveLog, id -> store.get().archive(id));
         Vertx vertx = Vertx.vertx();
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
@@ -153,15 +137,7 @@ class FoldWorkersTest {
         FixedStream stream = new FixedStream(new StreamId(new StreamName("left"), new Generation(1)), Map.of());
         MemoryArchive archive = new MemoryArchive(stream.id().generation());
         ArchiveContract.fold(archive, stream.id().generation(), Sample.run(0, 1, 3));
-        FoldPorts ports = new FoldPorts(
-                new KeeperWorld(Map.of()),
-                liveLog,
-                liveLog,
-                id -> archive,
-                new Windows(),
-                SafeMark.NOT_NEEDED,
-                SafeMark.NOT_NEEDED,
-                FakeClock.atStart());
+        FoldPorts ports = ports(liveLog, id -> archive);
         Vertx vertx = Vertx.vertx();
         try {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
@@ -189,15 +165,7 @@ class FoldWorkersTest {
     @Test
     void theHistoryOfAnAdoptedStreamGoesOnUnderAnotherName() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
-        FoldPorts ports = new FoldPorts(
-                new KeeperWorld(Map.of()),
-                liveLog,
-                liveLog,
-                id -> new MemoryArchive(id.generation()),
-                new Windows(),
-                SafeMark.NOT_NEEDED,
-                SafeMark.NOT_NEEDED,
-                FakeClock.atStart());
+        FoldPorts ports = ports(liveLog, id -> new MemoryArchive(id.generation()));
         Generation adopted = new Generation(Long.MIN_VALUE + 1);
         StreamId old = new StreamId(new StreamName("orders"), adopted);
         StreamId past = new StreamId(new StreamName("orders@20261217T060211.123Z"), adopted);
@@ -229,6 +197,18 @@ class FoldWorkersTest {
         assertEquals(List.of(next, past), there.stream().map(StreamRecord::id).toList());
         assertEquals(record.adoption(), there.get(0).adoption());
         assertNull(there.get(1).adoption());
+    }
+
+    private static FoldPorts ports(FakeLiveLog liveLog, Function<StreamId, ArchiveAppender> archives) {
+        return new FoldPorts(
+                new KeeperWorld(Map.of()),
+                liveLog,
+                liveLog,
+                archives,
+                new Windows(),
+                SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
+                FakeClock.atStart());
     }
 
     private static CatalogEntry entry(StreamRecord record) {
