@@ -49,13 +49,14 @@ public final class Compare {
         }
     }
 
-    /** The command as the results show it: of the files that it names, only the last part of the path. */
+    /** The command as the results show it, ready for a shell: of the files that it names, only the last part of the path. */
     static String command(String... arguments) {
         StringBuilder command = new StringBuilder("loadtest/compare");
         for (int i = 0; i < arguments.length; i++) {
             boolean file =
                     i > 0 && List.of("--old", "--jar", "--samples", "--build").contains(arguments[i - 1]);
-            command.append(' ').append(file ? Path.of(arguments[i]).getFileName() : arguments[i]);
+            String word = file ? String.valueOf(Path.of(arguments[i]).getFileName()) : arguments[i];
+            command.append(' ').append(word.matches("[\\w.,:=+/-]+") ? word : "'" + word.replace("'", "'\\''") + "'");
         }
         return command.toString();
     }

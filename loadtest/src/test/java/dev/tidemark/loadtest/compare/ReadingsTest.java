@@ -20,6 +20,13 @@ class ReadingsTest {
     }
 
     @Test
+    void theCommandInTheResultsCanBePastedIntoAShell() {
+        assertEquals(
+                "loadtest/compare --old-jvm '-Xmx1g -Xss1m' --jvm '' --old 'it'\\''s.jar'",
+                Compare.command("--old-jvm", "-Xmx1g -Xss1m", "--jvm", "", "--old", "/some/it's.jar"));
+    }
+
+    @Test
     void aFreshServerIsJudgedByItsSlowestPeriodAfterTheFirst() {
         assertEquals(0.25, FreshRun.slowestShare(List.of(1.0, 40.0, 25.0, 90.0, 110.0)));
     }
