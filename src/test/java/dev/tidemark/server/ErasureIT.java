@@ -1,33 +1,28 @@
 package dev.tidemark.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.zip.InflaterInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Searches all files of a server for a deleted stream. Its payload is random, so a compressed block has it as it is. */
+/** Searches all files of a server for a deleted stream. */
 class ErasureIT {
-
-    /** The places of the codec and of the packed bytes in a segment with one block. */
-    private static final int CODEC_AT = 28;
-
-    private static final int FIRST_BLOCK_AT = 36;
+    private static final Set<String> EVERYWHERE = Set.of("data/archive", "data/redis", "tier");
+    private static final Set<String> ARCHIVES = Set.of("data/archive", "tier");
 
     @TempDir
     Path dir;
@@ -38,28 +33,34 @@ class ErasureIT {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    /** The first bytes of a file, inflated if it is a segment. */
-    static String content(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            boolean isDeflated = file.toString().contains(".seg") && in.readNBytes(FIRST_BLOCK_AT)[CODEC_AT] == 1;
-            return new String(
-                    (isDeflated ? new InflaterInputStream(in) : in).readNBytes(1 << 20), StandardCharsets.ISO_8859_1);
-        }
+    /** A batch that compresses well, so that no file has a line of it as it is. */
+    private static List<String> batch(String person) {
+        return Collections.nCopies(20, '"' + (person + " lives at 7 Harbour Street. ").repeat(8) + '"');
     }
 
     /** The top folders with a file that has a part of the text. */
     private Set<String> places(String secret) throws IOException {
-        Set<String> places = new TreeSet<>();
-        for (Path file : files()) {
-            try {
-                if (content(file).contains(secret.substring(100, 140))) {
-                    places.add(dir.relativize(file).toString().replaceFirst("(data/[^/]*|[^/]*).*", "$1"));
-                }
-            } catch (NoSuchFileException removed) {
-                // It has nothing any more.
-            }
-        }
-        return places;
+        return PayloadSearch.filesWith(dir, secret.substring(100, 200)).stream()
+                .map(file -> file.toString().replaceFirst("(data/[^/]*|[^/]*).*", "$1"))
+                .collect(Collectors.toSet());
+    }
+
+    private void awaitPlaces(String secret, Predicate<Set<String>> expected) {
+        Awaitility.await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> places(secret), expected);
+    }
+
+    private ServerProcess start(String youngBytes) {
+        return ServerProcess.start(
+                dir.resolve("data"),
+                Map.of(
+                        "TIDEMARK_ARCHIVE_YOUNG_BYTES",
+                        youngBytes,
+                        "TIDEMARK_ERASE_WITHIN",
+                        "4s",
+                        "TIDEMARK_TIER_URL",
+                        dir.resolve("tier").toUri().toString(),
+                        "TIDEMARK_TIER_MAX_LAG",
+                        "1s"));
     }
 
     private List<Path> files() throws IOException {
@@ -71,15 +72,7 @@ class ErasureIT {
     @Test
     void noFileKeepsADeletedStream() throws IOException {
         Path tier = dir.resolve("tier");
-        Map<String, String> environment = Map.of(
-                "TIDEMARK_ERASE_WITHIN",
-                "4s",
-                "TIDEMARK_TIER_URL",
-                tier.toUri().toString(),
-                "TIDEMARK_TIER_MAX_LAG",
-                "1s");
-        Set<String> everywhere = Set.of("data/archive", "data/redis", "tier");
-        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
+        try (ServerProcess server = start("none")) {
             for (int i = 0; i < 2; i++) {
                 server.api()
                         .append(
@@ -88,10 +81,7 @@ class ErasureIT {
                                 secret(i).getBytes(StandardCharsets.ISO_8859_1));
                 server.api().fold("person-" + i);
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptions()
-                    .until(() -> places(secret(0)), everywhere::equals);
+            awaitPlaces(secret(0), EVERYWHERE::equals);
             Path segment = files().stream()
                     .filter(file -> file.startsWith(tier.resolve("s/person-0"))
                             && file.toString().endsWith(".seg"))
@@ -100,12 +90,28 @@ class ErasureIT {
             Files.copy(segment, segment.resolveSibling("cut-short.seg.part"));
 
             assertEquals(204, server.api().delete("person-0").status());
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptions()
-                    .until(() -> places(secret(0)), Set::isEmpty);
+            awaitPlaces(secret(0), Set::isEmpty);
             Awaitility.await().until(() -> Files.notExists(tier.resolve("s/person-0")));
-            assertTrue(places(secret(1)).containsAll(List.of("data/archive", "tier")));
+            awaitPlaces(secret(1), places -> places.containsAll(ARCHIVES));
+            server.assertCleanLog();
+        }
+    }
+
+    @Test
+    void noCompressedBlockKeepsAYoungStreamThatWasDeletedOrHasExpired() {
+        try (ServerProcess server = start("64KiB")) {
+            Api api = server.api();
+            for (String person : List.of("deleted", "expires", "stays")) {
+                assertEquals(201, api.append(person, batch(person)).status());
+                assertEquals(200, api.fold(person).status());
+                awaitPlaces(batch(person).get(0), EVERYWHERE::equals);
+            }
+            assertEquals(204, api.delete("deleted").status());
+            assertEquals(200, api.put("expires", "{\"expire_after\":\"1s\"}").status());
+
+            awaitPlaces(batch("deleted").get(0), Set::isEmpty);
+            awaitPlaces(batch("expires").get(0), Set::isEmpty);
+            awaitPlaces(batch("stays").get(0), places -> places.containsAll(ARCHIVES));
             server.assertCleanLog();
         }
     }

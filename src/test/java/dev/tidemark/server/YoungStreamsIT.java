@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,15 +104,7 @@ class YoungStreamsIT {
     }
 
     private List<Path> filesWith(String secret) throws IOException {
-        List<Path> found = new ArrayList<>();
-        try (Stream<Path> all = Files.walk(dir)) {
-            for (Path file : all.filter(Files::isRegularFile).toList()) {
-                if (ErasureIT.content(file).contains(secret.substring(100, 140))) {
-                    found.add(dir.relativize(file));
-                }
-            }
-        }
-        return found;
+        return PayloadSearch.filesWith(dir, secret.substring(100, 140));
     }
 
     @Test
@@ -391,7 +382,8 @@ class YoungStreamsIT {
             assertEquals(
                     16,
                     damaged.write(
-                            ByteBuffer.allocate(16), ErasureIT.content(file).indexOf(secret(1, 4_000)) + 500));
+                            ByteBuffer.allocate(16),
+                            Files.readString(file, StandardCharsets.ISO_8859_1).indexOf(secret(1, 4_000)) + 500));
         }
         try (ServerProcess server = start("data")) {
             Api api = server.api();
