@@ -43,6 +43,8 @@
     <test.jvms>3</test.jvms>
     <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.compiler>
+    <!-- With assertions on, this class keeps every thread-local of every file that was ever opened, and walks them all at each opening. -->
+    <test.chronicle>-da:net.openhft.chronicle.core.threads.CleaningThreadLocal</test.chronicle>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->
     <jvm.opens>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</jvm.opens>
   </properties>
@@ -447,7 +449,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <!-- Short classes come last, so no JVM waits long for another. -->
           <runOrder>alphabetical</runOrder>
@@ -458,7 +460,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <!-- The long classes of tier and server come first, so no JVM waits long for another at the end. -->
           <runOrder>reversealphabetical</runOrder>
