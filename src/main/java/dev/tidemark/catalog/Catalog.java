@@ -210,13 +210,16 @@ public final class Catalog {
 
     /** Deletes a stream for good. {@link #remove} follows once nothing uses the stream any more. */
     public Future<Void> bury(CatalogEntry stream) {
-        return inTurn(
-                stream,
-                () -> store.bury(stream.record).map(buried -> {
-                    stream.hasEnded = true;
-                    conflicts.remove(stream.id().name());
-                    return null;
-                }));
+        return inTurn(stream, () -> {
+            stream.isEnding = true;
+            return store.bury(stream.record)
+                    .andThen(buried -> stream.isEnding = buried.succeeded())
+                    .map(buried -> {
+                        stream.hasEnded = true;
+                        conflicts.remove(stream.id().name());
+                        return null;
+                    });
+        });
     }
 
     /** Removes the rest of a buried stream. Never fails: the next start finds the tombstone. */

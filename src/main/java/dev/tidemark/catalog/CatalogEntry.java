@@ -12,6 +12,8 @@ public final class CatalogEntry {
     /** True once the stream is deleted or renamed. No later record may take the place of a tombstone. */
     volatile boolean hasEnded;
 
+    volatile boolean isEnding;
+
     public CatalogEntry(StreamRecord record, StreamSettings settings) {
         id = record.id();
         this.record = record;
@@ -30,6 +32,11 @@ public final class CatalogEntry {
     /** The chosen settings, and defaults for the others. */
     public StreamSettings settings() {
         return settings;
+    }
+
+    /** True from the start of a deletion on, unless that has failed. */
+    public boolean isEnding() {
+        return isEnding;
     }
 
     /** Lets settings hold that aren't on record yet. */

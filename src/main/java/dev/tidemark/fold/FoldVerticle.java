@@ -151,15 +151,23 @@ final class FoldVerticle extends VerticleBase {
     }
 
     private Position pruneNow(LiveStream stream, Position olderThan, long bytesMax) {
-        return stopped || stream.isDeleted()
-                ? Position.MAX
-                : ports.archives()
-                        .apply(stream.id())
-                        .prune(
-                                olderThan,
-                                bytesMax,
-                                ArchivedStripes.neededMs(stream),
-                                ports.prunable().of(stream.id()));
+        if (stopped || stream.isDeleted()) {
+            return Position.MAX;
+        }
+        try {
+            return ports.archives()
+                    .apply(stream.id())
+                    .prune(
+                            olderThan,
+                            bytesMax,
+                            ArchivedStripes.neededMs(stream),
+                            ports.prunable().of(stream.id()));
+        } catch (Problem failure) {
+            if (Problem.isNotFound(failure)) {
+                return Position.MAX;
+            }
+            throw failure;
+        }
     }
 
     /** Completes when nothing of a stream is under way any more, including calls to Redis. */
@@ -307,13 +315,13 @@ final class FoldVerticle extends VerticleBase {
                 Position unused = pruneNow(
                         fold.stream, Position.ZERO, fold.stream.settings().ownArchiveMaxBytes());
             }
-        } catch (ArchiveException e) {
+        } catch (ArchiveException | Problem e) {
             LOG.debug("{} isn't pruned now; the next look of the retention tries again", fold.stream.id(), e);
         }
     }
 
     private void failed(StreamFold fold, Throwable cause) {
-        if (stopped || fold.stream.isDeleted()) {
+        if (stopped || fold.stream.isDeleted() || Problem.isNotFound(cause)) {
             return;
         }
         fold.failures++;

@@ -145,10 +145,9 @@ final class StreamWriter {
                         ? archived(stream, appended.highest())
                                 .map(done -> result(stream, stripe, request, appended, done))
                         : Future.succeededFuture(result(stream, stripe, request, appended, true)),
-                failure ->
-                        deletions > 0 && failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND
-                                ? create(request).compose(made -> store(made, request, weight, deletions - 1))
-                                : Future.failedFuture(failure));
+                failure -> deletions > 0 && Problem.isNotFound(failure)
+                        ? create(request).compose(made -> store(made, request, weight, deletions - 1))
+                        : Future.failedFuture(failure));
     }
 
     /** Creates the stream, unless the request is only meant for one that has events. */

@@ -181,7 +181,8 @@ public final class StreamDirectory implements Streams {
     @Override
     public Future<LiveStream> findOrCreate(StreamName name, Map<Setting, ?> wanted) {
         KeeperStream there = find(name);
-        if (there != null) {
+        // A stream that is being deleted may refuse already, so the caller waits for the outcome.
+        if (there != null && !(autoCreate && there.entry.isEnding())) {
             return Future.succeededFuture(there);
         }
         if (!autoCreate) {

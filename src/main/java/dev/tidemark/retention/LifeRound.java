@@ -1,5 +1,6 @@
 package dev.tidemark.retention;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.Lifetimes;
 import dev.tidemark.runtime.Clock;
@@ -133,7 +134,7 @@ public final class LifeRound {
 
     private void looked(KeeperStream stream, AsyncResult<Void> done) {
         looking.remove(stream);
-        if (done.failed() && !stream.isDeleted() && !stopped) {
+        if (done.failed() && !stream.isDeleted() && !Problem.isNotFound(done.cause()) && !stopped) {
             LOG.warn(
                     "the lifetime of {} can't be checked now: {}",
                     stream.id(),

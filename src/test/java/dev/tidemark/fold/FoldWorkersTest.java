@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
@@ -11,6 +12,7 @@ import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.FakeClock;
@@ -24,6 +26,7 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.KeeperWorld;
+import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.runtime.CallerContext;
@@ -35,6 +38,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -125,6 +129,47 @@ class FoldWorkersTest {
             assertEquals(
                     Problem.Kind.UNAVAILABLE,
                     assertInstanceOf(Problem.class, refused).kind());
+        } finally {
+            await(vertx.close());
+        }
+    }
+
+    @Test
+    void aYoungStreamThatIsBuriedBeforeItCountsAsDeletedIsNoFailure() throws Exception {
+        Generation shared = YoungDisk.QUEUE;
+        SharedQueue queue = SharedQueue.open(
+                shared,
+                0,
+                new MemoryArchive(shared),
+                new MemoryArchive(shared),
+                (record, note, excerpts) -> fail("the stream moves"),
+                new SharedQueue.Options(Long.MAX_VALUE, 60_000, 1 << 20),
+                Runnable::run,
+                () -> Sample.DAY);
+        FixedStream stream = new FixedStream(new StreamId(new StreamName("young"), new Generation(1)), Map.of());
+        FakeLiveLog liveLog = new FakeLiveLog();
+        KeeperWorld.succeeded(liveLog.create(stream.id(), 1, "{}"));
+        queue.create(new StreamRecord(stream.id(), Map.of(), 1, false)).join();
+        FoldPorts ports = ports(
+                liveLog, id -> Optional.ofNullable(queue.archive(id)).orElseThrow(() -> Problem.noStream(id.name())));
+        Vertx vertx = Vertx.vertx();
+        try {
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            await(lanes.deploy(vertx, id -> {}));
+            await(lanes.fold(stream));
+            stream.snapshot = Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, Position.ZERO, 0);
+            queue.bury(stream.id()).join();
+
+            Future<Position> late = lanes.fold(stream);
+            await(late.otherwiseEmpty());
+            assertEquals(
+                    Problem.Kind.NOT_FOUND,
+                    assertInstanceOf(Problem.class, late.cause()).kind());
+            assertEquals(0, lanes.figures.failures.sum());
+            assertEquals(List.of(), lanes.figures.failing());
+            Future<Position> pruned = lanes.prune(stream, Position.ZERO, 1);
+            await(pruned);
+            assertEquals(Position.MAX, pruned.result());
         } finally {
             await(vertx.close());
         }

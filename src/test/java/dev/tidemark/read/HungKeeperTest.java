@@ -37,6 +37,7 @@ import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.WorkerExecutor;
@@ -69,6 +70,7 @@ class HungKeeperTest {
     private StreamReads reads;
     private StreamDirectory directory;
     private LiveStream stream;
+    private volatile Future<Void> buried = Future.succeededFuture();
 
     @BeforeEach
     void start() {
@@ -163,7 +165,7 @@ class HungKeeperTest {
 
         @Override
         public Future<Void> bury(StreamRecord record) {
-            return Future.succeededFuture();
+            return buried;
         }
 
         @Override
@@ -304,6 +306,19 @@ class HungKeeperTest {
         }
         assertEquals("", done(directory.delete(new StreamName("s1"))));
         done(directory.findOrCreate(more));
+    }
+
+    @Test
+    void aWriterThatComesDuringADeletionGetsTheStreamThatIsThereAfterwards() {
+        for (boolean fails : List.of(true, false)) {
+            Promise<Void> tombstone = Promise.promise();
+            buried = tombstone.future();
+            Future<String> deleted = directory.delete(stream.name());
+            Future<LiveStream> found = directory.findOrCreate(stream.name());
+            tombstone.complete(null, fails ? new IllegalStateException("the disk is full") : null);
+            assertEquals(fails, done(found).id().equals(stream.id()));
+            assertEquals(fails, done(deleted.map(false).otherwise(true)));
+        }
     }
 
     /** It is read from what the keeper has published, without its loop: so it can't hold up appends either. */

@@ -67,10 +67,11 @@ final class Row {
         attributes = shared;
         note = head.note().isEmpty() ? "" : head.note();
         idleFromMs = head.idleFromMs();
-        // Before the summary, so that nobody takes new events for those of an older entry.
+        // Before the summary, so that nobody takes new events for those of an older entry,
+        // or a tombstone for an empty stream.
         entry = number;
-        summary = head.summary();
         kind = head.kind();
+        summary = head.summary();
     }
 
     /** Notes that the excerpts of a summary can't be read. Does nothing if the row has another summary by now. */

@@ -10,6 +10,7 @@ import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
@@ -275,7 +276,12 @@ public final class SharedQueue implements YoungStreams {
     /** The archive of a young stream; null if the queue has no such stream. Cheap. */
     public @Nullable ArchiveAppender archive(StreamId stream) {
         Row row = row(stream);
-        return row == null || row.kind != Head.Kind.STREAM ? null : new YoungArchive(this, row, stream);
+        if (row == null) {
+            return null;
+        }
+        // Reads the summary before the kind; see Row.take.
+        YoungArchive archive = new YoungArchive(this, row, stream);
+        return row.kind == Head.Kind.STREAM ? archive : null;
     }
 
     /** The note of an adopted stream; empty if there is none. */
@@ -374,8 +380,9 @@ public final class SharedQueue implements YoungStreams {
         return head;
     }
 
-    static ArchiveException deleted(StreamId stream) {
-        return new ArchiveException(ArchiveException.Kind.CLOSED, "the archive of " + stream + " is deleted");
+    /** A young stream loses its archive with the tombstone, a moment before the rest of the server knows of the deletion. */
+    static Problem deleted(StreamId stream) {
+        return Problem.noStream(stream.name());
     }
 
     // ---- moves; they block, and no other change of the stream may be asked for meanwhile

@@ -109,6 +109,10 @@ public final class Problem extends RuntimeException {
         return notFound(name.isJournal() ? "there is no journal of groups for " + shown : "there is no " + shown);
     }
 
+    public static boolean isNotFound(Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Kind.NOT_FOUND;
+    }
+
     /** A size above a limit; the field {@code limit} is the name of the setting and {@code max} its value. */
     public static Problem tooLarge(String limit, long max, String detail) {
         return new Problem(Kind.TOO_LARGE, detail).with("limit", limit).with("max", max);

@@ -308,8 +308,10 @@ public final class AppendQueue {
                         live.addAll(archived.result());
                         producers.restored(live, context.nowMs());
                     } else {
-                        String why = archived.cause().getMessage();
-                        LOG.warn("stripe {}: its producers aren't known yet: {}", context.stripe, why);
+                        if (!Problem.isNotFound(archived.cause())) {
+                            String why = archived.cause().getMessage();
+                            LOG.warn("stripe {}: its producers aren't known yet: {}", context.stripe, why);
+                        }
                         producers.notRestored(context.clock.monotonicNs() + Reconnect.RETRY_NS);
                     }
                     return Future.succeededFuture();

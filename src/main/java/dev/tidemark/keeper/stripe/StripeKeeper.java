@@ -328,8 +328,10 @@ public final class StripeKeeper extends StripeOwner {
     private void openFailed(Throwable cause) {
         become(State.COLD);
         lastBreakdown = lastBreakdown.again(loop.clock.monotonicNs());
-        loop.notOpened(cause);
-        LOG.warn("stripe {} can't be opened: {}", context.stripe, cause.getMessage());
+        if (!Problem.isNotFound(cause)) {
+            loop.notOpened(cause);
+            LOG.warn("stripe {} can't be opened: {}", context.stripe, cause.getMessage());
+        }
         RuntimeException problem = Refusals.notOpened(cause);
         Promise<Void> failed = opening;
         opening = Promise.promise();

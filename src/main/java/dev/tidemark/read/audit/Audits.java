@@ -1,6 +1,7 @@
 package dev.tidemark.read.audit;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.runtime.Clock;
@@ -119,8 +120,9 @@ public final class Audits {
         Collection<? extends LiveStream> all = streams.get();
         boolean begins = round.isEmpty();
         for (LiveStream stream : all) {
-            if (!stream.isDeleted() && isOpen(stream)) {
-                if (!standing(stream).equals(seen.get(stream.id()))) {
+            Seen now = !stream.isDeleted() && isOpen(stream) ? standing(stream) : null;
+            if (now != null) {
+                if (!now.equals(seen.get(stream.id()))) {
                     changed.add(stream);
                 } else if (begins) {
                     round.add(stream);
@@ -140,7 +142,10 @@ public final class Audits {
             return Future.succeededFuture();
         }
         Seen now = standing(stream);
-        return port.audit(stream).transform(audited -> {
+        if (now == null) {
+            return next(from, left - 1);
+        }
+        return Future.succeededFuture(stream).compose(port::audit).transform(audited -> {
             if (audited.succeeded()) {
                 seen.put(stream.id(), now);
                 note(stream.id(), audited.result().mismatches());
@@ -174,8 +179,13 @@ public final class Audits {
         }
     }
 
-    private Seen standing(LiveStream stream) {
-        return new Seen(stream.snapshot().lastOrdinal(), port.watermark(stream));
+    /** Null if the stream has no archive, as just after its deletion. */
+    private @Nullable Seen standing(LiveStream stream) {
+        try {
+            return new Seen(stream.snapshot().lastOrdinal(), port.watermark(stream));
+        } catch (Problem noArchive) {
+            return null;
+        }
     }
 
     private static boolean isOpen(LiveStream stream) {

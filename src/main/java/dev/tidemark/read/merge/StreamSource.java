@@ -232,7 +232,7 @@ public class StreamSource {
             return Future.succeededFuture(true);
         }
         return stream.open().map(true).recover(failure -> {
-            if (isDeleted() || isNotFound(failure)) {
+            if (isDeleted() || Problem.isNotFound(failure)) {
                 return Future.failedFuture(deleted());
             }
             return onWorker(() -> {
@@ -240,10 +240,6 @@ public class StreamSource {
                 return false;
             });
         });
-    }
-
-    private static boolean isNotFound(Throwable failure) {
-        return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND;
     }
 
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {

@@ -169,10 +169,12 @@ class AuditsTest {
     @Test
     void aStreamDeletedWithinABeatDoesNotEndTheAudits() {
         stream("flights", 5);
+        stream("quakes", 5);
         port.deletedMeanwhile = true;
-        assertTrue(audits.beat().failed());
+        assertTrue(audits.beat().succeeded());
+        assertEquals(List.of("quakes"), audited);
         clock.advanceMs(2_000);
-        assertEquals(List.of("flights"), second());
+        assertEquals(List.of("flights", "quakes"), second());
     }
 
     @ParameterizedTest
