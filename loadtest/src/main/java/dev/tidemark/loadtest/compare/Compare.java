@@ -77,6 +77,8 @@ public final class Compare {
             case "filters" -> finish(new FilterRun(options).run("## Filters\n\n" + head));
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
+            case "passing" ->
+                finish("## Streams that come and go\n\n" + head + "\n" + new PassingStreams(options).run());
             case "many-cluster" ->
                 finish(new ManyClusterRun(options).run("## Very many streams and the tier\n\n" + head));
             default -> {

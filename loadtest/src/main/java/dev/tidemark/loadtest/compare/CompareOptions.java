@@ -130,7 +130,8 @@ record CompareOptions(
               --groups               consumer groups and XADD through the port beside Redis and NATS, idle groups, and the load of a group
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
-                                     idle ones, and streams that come and go for --sustained 300 seconds; --seconds is 2, --payloads flights
+                                     idle ones; --seconds is 2, --payloads flights
+              --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
               --many-cluster         young streams: the pause after the kill of a node with 100 and with --streams 100000, with and without
                                      the tier, and the requests to S3 of a tenth as many slow streams in --sustained 120 seconds, beside --old
               --growth               cost by number of streams (--stream-counts 1,100,10000), size of the archive (up to --events) and number of subscribers
@@ -148,7 +149,7 @@ record CompareOptions(
         if (List.of(arguments).contains("--groups")) {
             values.putAll(Map.of("seconds", "2", "jit", "6", "payloads", "quakes,flights"));
         }
-        if (List.of(arguments).contains("--many")) {
+        if (List.of(arguments).contains("--many") || List.of(arguments).contains("--passing")) {
             values.putAll(Map.of("seconds", "2", "streams", "1000000", "payloads", "flights"));
         }
         if (List.of(arguments).contains("--many-cluster")) {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Measures very many small streams: how fast they are made, what an idle one costs, and whether streams that come and go leave anything. */
+/** Measures very many small streams: how fast they are made, and what an idle one costs. */
 final class ManyRun {
     private final CompareOptions options;
     private final StringBuilder text = new StringBuilder();
@@ -34,7 +34,6 @@ final class ManyRun {
     String run(String head) throws IOException, InterruptedException {
         add("New streams", new NewStreams(options).run());
         add("Idle streams", new IdleStreams(options).run());
-        add("Streams that come and go", new PassingStreams(options).run());
         return head + text;
     }
 

@@ -5,8 +5,10 @@ import dev.tidemark.loadtest.Redis;
 import dev.tidemark.loadtest.Ring;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.system.Disk;
+import dev.tidemark.loadtest.system.ServerProcess;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -29,18 +31,24 @@ final class PassingStreams {
 
     private final CompareOptions options;
     private final Ring<byte[]> bodies;
+    private final Path tier;
     private final AtomicLong numbers = new AtomicLong();
 
     PassingStreams(CompareOptions options) throws IOException {
         this.options = options;
         bodies = options.payload().lines(10);
+        tier = ServerProcess.newDirectory(options.data(), "tier");
     }
 
     String run() throws IOException, InterruptedException {
-        Map<String, String> shortTimes = Map.of("TIDEMARK_MEMORY_IDLE_AFTER", "2s", "TIDEMARK_ERASE_WITHIN", "1m");
-        Table table = new Table("second", "streams so far", "heap, MiB", "archive, MiB", "files", "Redis, MiB");
+        Map<String, String> settings = Map.of(
+                "TIDEMARK_MEMORY_IDLE_AFTER", "2s",
+                "TIDEMARK_ERASE_WITHIN", "1m",
+                "TIDEMARK_TIER_URL", tier.toUri().toString());
+        Table table =
+                new Table("second", "streams so far", "heap, MiB", "archive, MiB", "files", "tier, MiB", "Redis, MiB");
         ExecutorService followers = Executors.newCachedThreadPool();
-        try (Tidemark server = Tidemark.start(ManyRun.young(options, shortTimes))) {
+        try (Tidemark server = Tidemark.start(ManyRun.young(options, settings))) {
             long beganNs = System.nanoTime();
             for (int sample = 1; sample <= SAMPLES; sample++) {
                 long until = (long) PER_SECOND * options.sustainedSeconds() * sample / SAMPLES;
@@ -57,7 +65,7 @@ final class PassingStreams {
         }
         return PER_SECOND
                 + " streams a second, each with 20 events, a follower, a finish, and `expire_after: 10s`; `erase_within: 1m`."
-                + " The last row is taken when all have expired.\n\n" + table;
+                + " The tier is a directory. The last row is taken when all have expired.\n\n" + table;
     }
 
     private void write(Tidemark server, ExecutorService followers, long beganNs, long until)
@@ -120,6 +128,7 @@ final class PassingStreams {
                     mebibytes(server.heapBytes()),
                     mebibytes(Disk.usedBytes(server.archive())),
                     "" + server.files(),
+                    mebibytes(Disk.usedBytes(tier)),
                     memory.find() ? mebibytes(Long.parseLong(memory.group(1))) : "");
         }
     }

@@ -24,6 +24,7 @@ record ResultsFile(Path file) {
             "filters",
             "groups",
             "many",
+            "passing",
             "many-cluster");
 
     private static final String HEAD = """
