@@ -171,10 +171,12 @@ final class Whereabouts {
     }
 
     /** The copy that ends before the place: the last one that was made before the place was reached. */
-    private static @Nullable LogFile shortCopy(List<LogFile> files, Place place) throws IOException {
+    private @Nullable LogFile shortCopy(List<LogFile> files, Place place) throws IOException {
         LogFile copy = null;
         for (LogFile file : files) {
-            if ((copy == null || file.modifiedUs() < place.modifiedUs()) && place.isBehindEndOf(file)) {
+            if ((copy == null || file.modifiedUs() < place.modifiedUs())
+                    && place.isBehindEndOf(file)
+                    && !mayBeHalfCopied(file)) {
                 copy = file;
             }
         }
@@ -236,12 +238,20 @@ final class Whereabouts {
     List<LogFile> copiesOfCurrent() throws IOException {
         List<LogFile> copies = new ArrayList<>();
         for (LogFile file : rest) {
-            // A file of only NULs may be the beginning of the next copy.
-            if (isOfTheLogsKind(file) && isCopyOfCurrent(file) && file.end().start() < file.size()) {
+            if (isOfTheLogsKind(file) && isCopyOfCurrent(file) && !mayBeHalfCopied(file)) {
                 copies.add(file);
             }
         }
         return copies;
+    }
+
+    /**
+     * True if the file may be the beginning of a copy of the newest file. Its few bytes can fit any other file of the log. The size is asked
+     * last, because the copy may have been completed, and the newest file truncated, since the listing.
+     */
+    private boolean mayBeHalfCopied(LogFile file) throws IOException {
+        Place end = file.end();
+        return end.start() == end.offset() || listing.isCopyOfLive(file) || file.size() != end.offset();
     }
 
     private boolean isCopyOfCurrent(LogFile file) throws IOException {

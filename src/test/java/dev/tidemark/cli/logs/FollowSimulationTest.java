@@ -1,5 +1,7 @@
 package dev.tidemark.cli.logs;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.tidemark.cli.logs.FollowState.Sending;
 import dev.tidemark.fold.Simulation;
 import java.nio.file.Path;
@@ -7,6 +9,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Followed files under seeded rotations and kills; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
 class FollowSimulationTest {
@@ -16,6 +20,13 @@ class FollowSimulationTest {
     @Test
     void eachLineThatAFileHasIsStoredOnce() {
         Simulation.assertNoSeedFails(30, seed -> new FollowSimulation(dir, seed, last -> last));
+    }
+
+    /** In these seeds a copy is completed within one tick of the clock. Its first half has a banner, three letters, or NULs. */
+    @ParameterizedTest
+    @ValueSource(longs = {1046, 1180, 1236, 3512})
+    void aHalfMadeCopyIsNotTakenForThatOfAnOlderFile(long seed) {
+        assertDoesNotThrow(() -> new FollowSimulation(dir, seed, last -> last).run(Simulation.STEPS));
     }
 
     @Test
