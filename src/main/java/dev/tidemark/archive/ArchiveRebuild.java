@@ -269,7 +269,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** Archives a loss that lies between the events with the ordinals next to it, as far as these are there. */
     private void lost(int stripe, OrdinalRange ordinals, Position through) {
         publish();
-        Position before = Position.max(compared, archive.entryOf(stripe, ordinals.first() - 1, compared));
+        // With an acceptance window, an entry id can lie above the ids of later events.
+        Position entry = archive.entryOf(stripe, ordinals.first() - 1, compared);
+        Position before = Position.max(compared, Position.min(entry, last));
         Position behind = archive.entryOf(stripe, ordinals.last() + 1, compared);
         Position end = behind.equals(Position.ZERO) ? through : behind.previous();
         missing(stripe, ordinals, true, Position.min(before, end.previous()), end);

@@ -126,7 +126,7 @@ class BlocksIT {
                 ordinal++;
                 boolean lost = random.nextBoolean();
                 for (StreamArchive archive : List.of(expected, actual)) {
-                    archive.appendMissing(0, missing, lost, archive.watermark(), Sample.at(ms, 9));
+                    archive.appendMissing(0, missing, lost, expected.watermark(), Sample.at(ms, 9));
                 }
             }
             boolean simple = random.nextBoolean();
@@ -384,7 +384,8 @@ class BlocksIT {
 
     @Test
     void everyEventIsGivenOrInAGapAfterAnyDamageAlsoInCopiesAndAfterACut() {
-        long first = Long.getLong("tidemark.seed", 1);
+        // In seed 130, a stream with a window loses the block before a waypoint.
+        long first = Long.getLong("tidemark.seed", 130);
         for (long seed = first; seed < first + Long.getLong("tidemark.seeds", 6); seed++) {
             Random random = new Random(seed);
             StreamArchive archive = files.open(root);
