@@ -170,15 +170,20 @@ final class Whereabouts {
         return file;
     }
 
-    /** The copy that ends before the place: the last one that was made before the place was reached. */
+    /**
+     * The copy that ends before the place: the last one that was made before the place was reached. A newer file counts only if no later
+     * part of the log comes before it, because a short file may just begin with the same lines.
+     */
     private @Nullable LogFile shortCopy(List<LogFile> files, Place place) throws IOException {
         LogFile copy = null;
+        boolean isBehindLaterPart = false;
         for (LogFile file : files) {
-            if ((copy == null || file.modifiedUs() < place.modifiedUs())
-                    && place.isBehindEndOf(file)
-                    && !mayBeHalfCopied(file)) {
+            boolean isNewer = file.modifiedUs() > place.modifiedUs();
+            boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : file.modifiedUs() < place.modifiedUs();
+            if (mayBe && place.isBehindEndOf(file) && !mayBeHalfCopied(file)) {
                 copy = file;
             }
+            isBehindLaterPart |= isNewer && isOfKnownKind(file);
         }
         return copy;
     }

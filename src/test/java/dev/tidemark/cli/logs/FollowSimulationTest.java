@@ -22,10 +22,10 @@ class FollowSimulationTest {
         Simulation.assertNoSeedFails(30, seed -> new FollowSimulation(dir, seed, last -> last));
     }
 
-    /** In these seeds a copy is completed within one tick of the clock. Its first half has a banner, three letters, or NULs. */
+    /** In these seeds a copy, half made or whole, has little more than a banner, three letters, or NULs. */
     @ParameterizedTest
-    @ValueSource(longs = {1046, 1180, 1236, 3512})
-    void aHalfMadeCopyIsNotTakenForThatOfAnOlderFile(long seed) {
+    @ValueSource(longs = {1046, 1180, 1236, 3512, 4506})
+    void aShortCopyIsNotTakenForThatOfAnOlderFile(long seed) {
         assertDoesNotThrow(() -> new FollowSimulation(dir, seed, last -> last).run(Simulation.STEPS));
     }
 
