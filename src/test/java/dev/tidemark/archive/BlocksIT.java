@@ -383,6 +383,17 @@ class BlocksIT {
     }
 
     @Test
+    void aDamagedBlockAtAPlaceOfTheIndexHidesNoLaterOneBehindAHole() {
+        StreamArchive archive = files.open(root);
+        List<Event> events = folded(archive, 40);
+        int hole = placeOf(ofBlock(events, 8));
+        damage(ofBlock(events, 14));
+        damage(ofBlock(events, 15));
+        ArchiveFiles.zero(ArchiveFiles.file(root, 0), hole - 36, 4);
+        assertLacks(archive, events, 8, 16);
+    }
+
+    @Test
     void everyEventIsGivenOrInAGapAfterAnyDamageAlsoInCopiesAndAfterACut() {
         // In seed 130, a stream with a window loses the block before a waypoint.
         long first = Long.getLong("tidemark.seed", 130);

@@ -72,16 +72,29 @@ public abstract class ExcerptReader {
         // way.
         int fine = RollFileHeader.SPACING_OF_BLOCKS;
         for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
-            if (read(cycle, near) == Found.EXCERPT) {
-                return near;
+            long good = goodFrom(cycle, near, Math.min(near + fine, count));
+            if (good >= 0) {
+                return good;
             }
         }
         for (int i = 0; i < JUMPS_MAX && at < count; i++) {
-            if (read(cycle, at) == Found.EXCERPT) {
-                return at;
+            long good = goodFrom(cycle, at, Math.min(at + INDEX_SPACING, count));
+            if (good >= 0) {
+                return good;
             }
             at += step;
             step = i < 16 ? step : step * 2;
+        }
+        return -1;
+    }
+
+    /** The first good place from {@code start} on, passing damaged excerpts, whose lengths still lead on; -1 if there is none below {@code end}. */
+    private long goodFrom(int cycle, long start, long end) {
+        for (long at = start; at < end; at++) {
+            Found found = read(cycle, at);
+            if (found != Found.DAMAGED) {
+                return found == Found.EXCERPT ? at : -1;
+            }
         }
         return -1;
     }
