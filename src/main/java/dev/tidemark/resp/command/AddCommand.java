@@ -200,7 +200,7 @@ final class AddCommand {
                 ? notImportable(Objects.requireNonNull(first.event().importId()), lastIdTold(failure))
                 : error(failure);
         for (Addition addition : batch) {
-            if (addition.isOpen() && !addition.creates() && CommandPorts.isAbsent(failure)) {
+            if (addition.isOpen() && !addition.creates() && Problem.isNotFound(failure)) {
                 addition.foundNoStream();
             } else if (addition.isOpen()) {
                 addition.failed(error);

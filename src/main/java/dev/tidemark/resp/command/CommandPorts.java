@@ -68,14 +68,9 @@ public record CommandPorts(
         };
     }
 
-    /** True if a read failed because there is no such stream. For most commands, that is a stream without entries. */
-    static boolean isAbsent(Throwable failure) {
-        return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND;
-    }
-
     static <T> Future<T> orIfAbsent(Future<T> read, T instead) {
-        return read.recover(
-                failure -> isAbsent(failure) ? Future.succeededFuture(instead) : Future.failedFuture(failure));
+        return read.recover(failure ->
+                Problem.isNotFound(failure) ? Future.succeededFuture(instead) : Future.failedFuture(failure));
     }
 
     EntryRange.Rules rules() {

@@ -87,7 +87,7 @@ final class EntryRange {
         Promise<EntryRange> counted = Promise.promise();
         answer.on(rules.reads.scan(name, range), counted, scan -> count(scan, counted));
         return counted.future()
-                .recover(failure -> isEmpty() && CommandPorts.isAbsent(failure)
+                .recover(failure -> isEmpty() && Problem.isNotFound(failure)
                         ? Future.succeededFuture(this)
                         : Future.failedFuture(failure));
     }

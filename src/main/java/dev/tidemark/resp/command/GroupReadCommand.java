@@ -299,7 +299,7 @@ final class GroupReadCommand {
         if (failure instanceof Problem problem && problem.kind() == Problem.Kind.EXPIRED) {
             return new ErrorReply("GAP " + problem.detail());
         }
-        if (!CommandPorts.isAbsent(failure)) {
+        if (!Problem.isNotFound(failure)) {
             return failure;
         }
         if (unblock == null) {

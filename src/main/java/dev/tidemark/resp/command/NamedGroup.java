@@ -96,7 +96,7 @@ final class NamedGroup {
 
     static boolean lacksGroup(Throwable failure) {
         return failure instanceof Problem problem
-                && CommandPorts.isAbsent(problem)
+                && Problem.isNotFound(problem)
                 && problem.fields().containsKey("group");
     }
 
@@ -106,12 +106,12 @@ final class NamedGroup {
                 lacksGroup(failure)
                         ? new ErrorReply(
                                 "NOGROUP No such consumer group '" + text(group) + "' for key name '" + text(key) + "'")
-                        : CommandPorts.isAbsent(failure) ? noStream.get() : failure));
+                        : Problem.isNotFound(failure) ? noStream.get() : failure));
     }
 
     /** Gives the same error for a stream or a group that is absent. */
     <T> Future<T> orNoGroup(Future<T> called) {
-        return called.recover(failure -> Future.failedFuture(CommandPorts.isAbsent(failure) ? noGroup("") : failure));
+        return called.recover(failure -> Future.failedFuture(Problem.isNotFound(failure) ? noGroup("") : failure));
     }
 
     ErrorReply noGroup(String ending) {
