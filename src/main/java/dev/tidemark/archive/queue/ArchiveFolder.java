@@ -30,6 +30,7 @@ public final class ArchiveFolder {
     private final RollFiles files;
     private final RollRule rule;
     private final Generation generation;
+    private final RemovalLock removals = new RemovalLock();
 
     public ArchiveFolder(Path path, RollFiles files, Generation generation) {
         this.path = path;
@@ -144,9 +145,23 @@ public final class ArchiveFolder {
     /** Renames a file so that the queue library doesn't see it, and forces the directory. */
     public void moveAside(Path file, String suffix) throws IOException {
         Path aside = freeName(file, suffix);
-        Files.move(file, aside);
+        removals.remove(() -> Files.move(file, aside));
         Disk.REAL.forceDirectory(path);
         LOG.warn("{} can't be used as it is: kept as {}", file, aside.getFileName());
+    }
+
+    /** Deletes a roll file, if it is there. */
+    public void delete(int cycle) throws IOException {
+        removals.remove(() -> Files.deleteIfExists(file(cycle)));
+    }
+
+    /** Ends all reading, so that the whole folder can be deleted or renamed. */
+    public void close() {
+        removals.close();
+    }
+
+    RemovalLock removals() {
+        return removals;
     }
 
     /** A free name beside {@code file}. */

@@ -63,12 +63,21 @@ public final class RollFileReader extends ExcerptReader {
     }
 
     private Found tryRead(int cycle, long index) {
+        enter();
         try {
             return read(index);
         } catch (Throwable t) {
             close();
             throwUnlessDamage(cycle, t);
             return Found.NOTHING;
+        } finally {
+            folder.removals().leave();
+        }
+    }
+
+    private void enter() {
+        if (!folder.removals().enter()) {
+            throw new ArchiveException(ArchiveException.Kind.CLOSED, "the archive in " + folder + " is deleted");
         }
     }
 
@@ -113,6 +122,7 @@ public final class RollFileReader extends ExcerptReader {
 
     /** Asks the library about a file; -1 if damage keeps it from answering. */
     private long ask(int cycle, LongSupplier question) {
+        enter();
         try {
             next = -1;
             return question.getAsLong();
@@ -120,6 +130,8 @@ public final class RollFileReader extends ExcerptReader {
             close();
             throwUnlessDamage(cycle, t);
             return -1;
+        } finally {
+            folder.removals().leave();
         }
     }
 

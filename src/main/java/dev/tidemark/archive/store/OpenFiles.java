@@ -116,7 +116,7 @@ public final class OpenFiles {
         synchronized (opening) {
             try {
                 for (int i = 0; i < cycles.length && cycles[i] < below; i++) {
-                    Files.deleteIfExists(folder.file(cycles[i]));
+                    folder.delete(cycles[i]);
                 }
             } finally {
                 cycles = Arrays.stream(cycles)

@@ -12,7 +12,6 @@ import dev.tidemark.archive.queue.RollFileReader;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
@@ -213,7 +212,7 @@ public final class Recovery {
                 return false;
             }
             for (int cycle : above) {
-                Files.delete(folder.file(cycle));
+                folder.delete(cycle);
             }
             if (above.length > 0) {
                 disk.forceDirectory(folder.path());

@@ -575,6 +575,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     public void delete() {
         files.delete();
         synchronized (writing) {
+            folder.close();
             files.retire();
         }
         archive.closed(this);
