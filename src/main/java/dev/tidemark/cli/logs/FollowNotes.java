@@ -170,6 +170,11 @@ final class FollowNotes {
         }
         LogFile found = seen.current();
         if (found != null) {
+            if (found.size() < offset && found.modifiedUs() > progress.current().modifiedUs()) {
+                out.accept(found.path()
+                        + " begins like the file that was being read, and is shorter, so it is taken for a copy"
+                        + " and not read. If it is none, its lines and the unread rest of that file weren't stored");
+            }
             holes(found, next, seen.listing());
             for (LogFile passed : seen.copiesOfCurrent()) {
                 if (passed.size() > 0) {

@@ -179,8 +179,9 @@ final class Whereabouts {
         boolean isBehindLaterPart = false;
         for (LogFile file : files) {
             boolean isNewer = file.modifiedUs() > place.modifiedUs();
-            boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : file.modifiedUs() < place.modifiedUs();
-            if (mayBe && place.isBehindEndOf(file) && !mayBeHalfCopied(file)) {
+            boolean isOlder = file.modifiedUs() < place.modifiedUs();
+            boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : isOlder;
+            if (mayBe && place.isBehindEndOf(file) && (isOlder || !mayBeHalfCopied(file))) {
                 copy = file;
             }
             isBehindLaterPart |= isNewer && isOfKnownKind(file);

@@ -135,6 +135,33 @@ class GrowingFileTest {
     }
 
     @Test
+    void aCopyOfOnlyTheBannerHidesNoLaterFile() throws IOException {
+        write(log, "banner-of-the-program\n");
+        assertEquals("banner-of-the-program", rest());
+        write(dir.resolve("app.log.2"), "banner-of-the-program\n");
+        write(log, "old1\nold2\n");
+        assertEquals("old1 old2", rest());
+        Files.write(log, new byte[0]);
+        write(log, "banner-of-the-program\nmid\n");
+        copyAndTruncate("app.log.1");
+        write(log, "banner-of-the-program\nend\n");
+        openAgain();
+        assertEquals("banner-of-the-program mid banner-of-the-program end", rest());
+    }
+
+    @Test
+    void aNewerShortFileThatIsTakenForACopyIsNamed() throws IOException {
+        write(log, "banner-of-the-program\nold1\nold2\n");
+        assertEquals("banner-of-the-program old1 old2", rest());
+        Files.delete(log);
+        write(dir.resolve("app.log.1"), "banner-of-the-program\nmid\n");
+        write(log, "end\n");
+        openAgain();
+        assertEquals("end", rest());
+        assertSaid("app.log.1 begins like the file that was being read");
+    }
+
+    @Test
     void givesWholeLinesAsTheyCome() throws IOException {
         assertEquals("", rest());
         write(log, "1\r\n2\n\na line that is longer than the block\n3");
