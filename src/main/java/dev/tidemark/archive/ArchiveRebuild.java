@@ -273,7 +273,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         Position entry = archive.entryOf(stripe, ordinals.first() - 1, compared);
         Position before = Position.max(compared, Position.min(entry, last));
         Position behind = archive.entryOf(stripe, ordinals.last() + 1, compared);
-        Position end = behind.equals(Position.ZERO) ? through : behind.previous();
+        Position end = behind.equals(Position.ZERO) ? through : Position.min(through, behind.previous());
         missing(stripe, ordinals, true, Position.min(before, end.previous()), end);
         lostCount += ordinals.lostEvents();
     }

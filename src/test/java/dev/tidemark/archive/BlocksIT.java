@@ -474,6 +474,38 @@ class BlocksIT {
     }
 
     @Test
+    void aRebuiltGapEndsAtTheWaypointThoughEntryIdsLieAbove() {
+        StreamArchive archive = files.open(root);
+        List<Event> events = new ArrayList<>();
+        for (Event event : Sample.run(0, 1, 3 * EACH)) {
+            // The first event arrived behind those of the second block.
+            long place = event.ordinal();
+            long ordinal = place == 1 ? 2 * EACH : place <= 2 * EACH ? place - 1 : place;
+            Position entry = Sample.at(EACH + ordinal, 0);
+            events.add(
+                    new Event(event.id(), entry, ordinal, Event.NO_TIME, false, event.type(), null, event.payload()));
+        }
+        IntStream.range(0, 3).forEach(block -> fold(archive, ofBlock(events, block)));
+        ArchiveCopy copy = archive.copy(Position.ZERO);
+        List<ArchiveCopy.Part> parts =
+                Stream.generate(() -> copy.next(1)).limit(3).toList();
+        Path to = root.resolve("again");
+        new StreamRecords(to).create(StreamArchiveIT.RECORD);
+        try (Archive archives = new Archive(to, Limits.DEFAULT);
+                ArchiveRebuild rebuild =
+                        new ArchiveRebuild(archives, StreamArchiveIT.RECORD, Position.ZERO, ms -> {})) {
+            rebuild.take(parts.get(0).excerpts());
+            rebuild.skip();
+            rebuild.take(parts.get(2).excerpts());
+            rebuild.publish();
+        }
+        assertEquals(
+                List.of(new Gap(
+                        events.get(EACH - 1).id(), events.get(2 * EACH - 1).id(), Gap.Reason.LOST)),
+                readAll(plain.open(to)).gaps());
+    }
+
+    @Test
     void damagedBlocksAreMendedOnlyWithAllTheirEvents() {
         StreamArchive archive = files.open(root);
         List<Event> events = folded(archive, 60);

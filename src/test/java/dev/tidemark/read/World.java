@@ -692,6 +692,8 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     /** The archive: what was folded and not pruned. */
     public final class FakeArchive implements ArchiveReader {
         public final List<Gap> gaps = new ArrayList<>();
+        /** True to tell a gap whole though the page ends within it, as with a loss among events. */
+        public boolean tellsWhole;
 
         @Override
         public dev.tidemark.archive.check.ArchiveCheck check() {
@@ -809,7 +811,9 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
             Position high = more && rising ? events.lastKey() : end;
             List<Gap> within = gaps.stream()
                     .filter(gap -> gap.to().isAfter(low) && gap.from().isBefore(high))
-                    .map(gap -> new Gap(Position.max(gap.from(), low), Position.min(gap.to(), high), gap.reason()))
+                    .map(gap -> tellsWhole
+                            ? gap
+                            : new Gap(Position.max(gap.from(), low), Position.min(gap.to(), high), gap.reason()))
                     .toList();
             return new ArchivePage(builder.view(), within, more);
         }

@@ -206,13 +206,14 @@ public final class MergeRead implements PagedRead {
                 });
     }
 
+    /** The end of a page. A gap that has events of a full page within may have more of them, so the cursor stays inside it. */
     private Position lastOf(ArchivePage archived) {
-        Position last = position;
-        if (archived.events().count() > 0) {
-            last = Position.max(last, archived.events().last());
-        }
+        Position lastEvent = archived.events().count() > 0 ? archived.events().last() : Position.ZERO;
+        Position last = Position.max(position, lastEvent);
         for (Gap gap : archived.gaps()) {
-            last = Position.max(last, gap.to());
+            if (!archived.more() || !gap.from().isBefore(lastEvent)) {
+                last = Position.max(last, gap.to());
+            }
         }
         return last;
     }

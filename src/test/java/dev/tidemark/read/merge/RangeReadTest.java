@@ -231,6 +231,18 @@ class RangeReadTest {
     }
 
     @Test
+    void aPageThatEndsWithinALossSkipsNoneOfTheEventsThere() {
+        world.append(30).seal().foldAll().trimAll().releaseAll();
+        Gap loss = new Gap(world.position(3), world.position(20), Gap.Reason.LOST);
+        world.archive.gaps.add(loss);
+        world.archive.tellsWhole = true;
+        Whole up = read(everything());
+        assertEquals(run(1, 30), up.ordinals());
+        assertEquals(List.of(loss), up.gaps().stream().distinct().toList());
+        assertEquals(run(30, 1), read(request(null, null, null, null, true)).ordinals());
+    }
+
+    @Test
     void voidedOrdinalsAreNoLoss() {
         world.append("1".getBytes(java.nio.charset.StandardCharsets.UTF_8), 3);
         world.append(2);
