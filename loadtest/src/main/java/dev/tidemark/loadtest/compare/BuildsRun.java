@@ -31,7 +31,8 @@ final class BuildsRun {
         TAIL("tail of 10", Job.TAIL, 10),
         LONG_TAIL("tail of 100", Job.TAIL, 100),
         DELIVERY("delivery to 100 subscribers", Job.SUBSCRIBE, 100),
-        FAN_OUT("fan-out to 1,000 subscribers", Job.FAN_OUT, 1_000);
+        FAN_OUT("fan-out to 1,000 subscribers", Job.FAN_OUT, 1_000),
+        BATCHES("an event in batches of 500", Job.APPEND_BATCHES, 0);
 
         private final String title;
 
@@ -144,10 +145,10 @@ final class BuildsRun {
         boolean tails = work.job == Job.TAIL;
         ClosedLoop.Request request = tails
                 ? ClosedLoop.Request.of(Http.get(STREAM + "/tail?n=" + work.count), 1, 1)
-                : ClosedLoop.Request.inTurn(events.appends(STREAM + "/events", 1), 1, 1);
+                : ClosedLoop.Request.inTurn(events.appends(STREAM + "/events", work.job.batch()), 1, work.job.batch());
         double cpuBefore = server.cpuSeconds();
         ClosedLoop.Outcome outcome = new ClosedLoop(server.port(), request, () -> new HttpAnswers(tails ? 200 : 201))
-                .run(CONNECTIONS, 0, seconds);
+                .run(Math.min(CONNECTIONS, work.job.connections()), 0, seconds);
         return new Turn(
                 (server.cpuSeconds() - cpuBefore) * 1e6 / outcome.total(),
                 1e6 / outcome.perSecond(),
