@@ -187,8 +187,9 @@ tail_timeout: 5s
 # A sealed event is folded into the archive at the latest after so long. A target, looked at some times a second: the lag is shown. 1ms to 1h.
 # Streams of other programs may take 30 times as long, as long as their Redis still has the events.
 fold_max_lag: 10s
-# The bytes of a deleted stream leave the append-only file of the server's own Redis, and the directories that a node had for earlier
-# shards, within so long. Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
+# The bytes of a deleted stream leave the shared queue, the append-only file of the server's own Redis (after an hour at the latest),
+# and the directories that a node had for earlier shards, within so long.
+# Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
 erase_within: 2d
 # What the server holds for one slow subscriber before it is served at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB
