@@ -151,6 +151,32 @@ class ExactlyOnceIT {
         assertEquals(lines, api.payloads(Api.stream(STREAM) + "/events"));
     }
 
+    @Test
+    void aFollowerCountsTheLinesThatItSendsAgain(@TempDir Path logs) throws Exception {
+        ServerProcess server = ServerProcess.start(data, Map.of());
+        toClose.add(server);
+        Path log = Files.writeString(logs.resolve("app.log"), "0\n");
+        Command.run(List.of("append", STREAM, "--url", server.url(), log.toString(), "--finish"))
+                .succeeded();
+        Path notes = logs.resolve("notes");
+        ProcessBuilder follow = new ProcessBuilder(Command.command(
+                        List.of("append", STREAM, "--url", server.url(), "--follow-file", log.toString())))
+                .redirectError(notes.toFile());
+        assertEquals(1, follow.start().waitFor());
+        assertEquals(204, server.api().delete(STREAM).status());
+        Files.writeString(log, "1\n", APPEND);
+        Process again = follow.start();
+        toClose.add(0, again::destroyForcibly);
+        awaitStored(server.api(), 2);
+        again.destroy();
+        again.waitFor();
+        String said = Files.readString(notes);
+        // The stop may come before the answer to the second line.
+        assertTrue(
+                said.contains("Stored: 2 events, up to line 2") || said.contains("Stored: 1 events, up to line 1"),
+                said);
+    }
+
     private static void awaitStored(Api api, int count) {
         await().atMost(Duration.ofSeconds(60)).until(() -> {
             Api.Answer tail = api.get(Api.stream(STREAM) + "/tail?n=1");

@@ -113,6 +113,11 @@ public final class AppendRun {
         return advice;
     }
 
+    /** Counts the events of an earlier run of this process as its own. */
+    void countOnFrom(AppendRun earlier) {
+        done = earlier.done;
+    }
+
     /** While on, a batch whose number the server has stored already counts as sent, whatever it held then. For the first lines after a restart. */
     void repeating(boolean on) {
         repeating = on;

@@ -93,14 +93,15 @@ final class FollowFileRun {
     private void follow(FollowState state, FollowState.@Nullable Sending last) throws IOException {
         try (LogFolder folder = new LogFolder(path)) {
             Follower follower = new Follower(stream, state, last, folder, terminal::note);
+            Requests requests = new Requests("tidemark-follow-" + UUID.randomUUID(), 0);
             List<byte[]> inDoubt = follower.inDoubt();
             if (last != null && !inDoubt.isEmpty()) {
                 noteAge();
                 Requests again = new Requests(last.producer(), last.seq());
                 again.run.repeating(true);
                 new StopSignal(again.run, null, terminal).during(() -> again.send(inDoubt));
+                requests.run.countOnFrom(again.run);
             }
-            Requests requests = new Requests("tidemark-follow-" + UUID.randomUUID(), 0);
             new StopSignal(requests.run, null, terminal).during(() -> {
                 while (true) {
                     if (follower.isAtBeginning()) {
