@@ -115,8 +115,7 @@ final class VerifyCommand implements Callable<Integer> {
             all.removeIf(name -> only != null && !name.owner().value().equals(only));
             boolean hasNoFolder = only != null && all.stream().allMatch(StreamName::isJournal);
             if (hasNoFolder && verify.streams().contains(StreamName.SHARED_QUEUE)) {
-                terminal.note(
-                        "no stream of that name has a folder; a young one lies in the shared queue, which is checked as a whole");
+                noteQueue();
                 all.add(0, StreamName.SHARED_QUEUE);
             } else if (only != null && hasNoFolder) {
                 throw CommandFailure.refused("there is no stream '" + Problem.quote(only) + "' in " + directory);
@@ -131,6 +130,11 @@ final class VerifyCommand implements Callable<Integer> {
         } catch (ConfigurationException e) {
             throw CommandFailure.usage("--data: " + e.getMessage());
         }
+    }
+
+    private void noteQueue() {
+        terminal.note(
+                "no stream of that name has a folder; a young one lies in the shared queue, which is checked as a whole");
     }
 
     private void checked(Generation generation, CheckProgress progress) {
@@ -158,6 +162,9 @@ final class VerifyCommand implements Callable<Integer> {
                 throw CommandFailure.refused("there is no backup of "
                         + (stream == null ? "any stream" : "a stream '" + Problem.quote(stream) + "'") + " in "
                         + where + check.hintAtShards());
+            }
+            if (stream != null && hasQueue) {
+                noteQueue();
             }
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--backup: " + e.getMessage());

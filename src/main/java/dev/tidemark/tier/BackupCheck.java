@@ -61,15 +61,21 @@ public final class BackupCheck {
     /**
      * Checks all streams that weren't deleted, or one. A journal follows its stream.
      *
-     * @param only name of the one stream to check; null for all
+     * @param only name of the one stream to check; null for all. If no stream has that name, the shared queue is checked
      * @return number of streams, without journals
      * @throws IOException if the store can't be read
      */
     public int run(@Nullable String only, Consumer<Checked> report) throws IOException {
         List<Backed> streams = new ArrayList<>(new Restore(store, restored -> {})
                 .streams(TierListing.of(store), UnaryOperator.identity(), record -> Long.MAX_VALUE));
-        streams.removeIf(stream ->
-                only != null && !stream.record().id().name().owner().value().equals(only));
+        if (only != null) {
+            boolean mayBeYoung = streams.stream()
+                    .noneMatch(stream -> stream.record().id().name().value().equals(only));
+            streams.removeIf(stream -> {
+                StreamName name = stream.record().id().name();
+                return !name.owner().value().equals(only) && !(mayBeYoung && name.equals(StreamName.SHARED_QUEUE));
+            });
+        }
         streams.sort(Comparator.comparing(stream -> stream.record().id().name(), StreamName.BY_OWNER));
         for (Backed stream : streams) {
             report.accept(

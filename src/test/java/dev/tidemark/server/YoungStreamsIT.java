@@ -257,6 +257,10 @@ class YoungStreamsIT {
                 .succeeded()
                 .text()
                 .contains("and the shared queue: all good"));
+        assertTrue(Command.run(List.of("verify", "--backup", url, "kept"))
+                .succeeded()
+                .text()
+                .contains("(shared queue): good"));
         try (ServerProcess server = start("new", tier)) {
             assertEquals(404, server.api().get(Api.stream("deleted")).status());
             assertEquals(
