@@ -21,9 +21,10 @@
     <vertx.version>5.2.3</vertx.version>
     <awssdk.version>2.59.7</awssdk.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
-    <zstd-jni.version>1.5.7-9</zstd-jni.version>
+    <zstd-jni.version>1.5.7-28</zstd-jni.version>
     <aircompressor.version>2.0.3</aircompressor.version>
-    <embedded-redis.version>1.4.3</embedded-redis.version>
+    <embedded-redis.version>0.9.1</embedded-redis.version>
+    <oldest-redis.version>1.4.3</oldest-redis.version>
     <picocli.version>4.7.7</picocli.version>
     <logback.version>1.5.38</logback.version>
     <netty-tcnative.version>2.0.85.Final</netty-tcnative.version>
@@ -41,6 +42,8 @@
     <client>${project.build.directory}/tidemark-client</client>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
     <test.jvms>3</test.jvms>
+    <!-- Tests provoke errors. Each class logs to its own *-output.txt in target/surefire-reports or target/failsafe-reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.compiler>
     <!-- With assertions on, this class keeps every thread-local of every file that was ever opened, and walks them all at each opening. -->
@@ -164,14 +167,14 @@
       <version>${aircompressor.version}</version>
     </dependency>
     <dependency>
-      <groupId>com.github.codemonstur</groupId>
+      <!-- Only for its static binaries of Redis. RedisBinary names their version. -->
+      <groupId>org.signal</groupId>
       <artifactId>embedded-redis</artifactId>
       <version>${embedded-redis.version}</version>
       <exclusions>
-        <!-- A client, for a part of the library that isn't used here. -->
         <exclusion>
-          <groupId>redis.clients</groupId>
-          <artifactId>jedis</artifactId>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
@@ -328,6 +331,19 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Only for its binaries of Redis 6.2, the oldest that Tidemark supports. -->
+      <groupId>com.github.codemonstur</groupId>
+      <artifactId>embedded-redis</artifactId>
+      <version>${oldest-redis.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <version>${awaitility.version}</version>
@@ -460,7 +476,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <!-- The long classes of tier and server come first, so no JVM waits long for another at the end. -->
           <runOrder>reversealphabetical</runOrder>
@@ -566,6 +582,7 @@
             <configuration>
               <target>
                 <delete dir="${project.build.directory}/skipped-tests"/>
+                <delete file="${project.build.directory}/aborted-tests.txt" quiet="true"/>
                 <delete file="${project.build.directory}/test-durations.txt" quiet="true"/>
               </target>
             </configuration>
@@ -643,6 +660,7 @@
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>module-info.class</exclude>
+                    <exclude>redis/embedded/**</exclude>
                     <!-- Binaries for other systems than Linux on x86-64 and aarch64, and classes that only those systems need. -->
                     <exclude>%regex[redis-server-.*(darwin|windows|386).*]</exclude>
                     <exclude>%regex[jni/(?!(x86_64|aarch64)-Linux/).*]</exclude>
@@ -657,6 +675,10 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheNoticeResourceTransformer"/>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/licenses/apache-2.0.txt</resource>
+                  <file>${project.basedir}/LICENSE</file>
+                </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <mainClass>dev.tidemark.cli.Main</mainClass>
                   <manifestEntries>

@@ -8,6 +8,7 @@ import dev.tidemark.adopt.AdoptionStatus.State;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.livelog.OldestRedis;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Adoption from a real Redis: the one that is installed, which counts entries if it is 7 or newer, and the older one that is shipped. */
+/** Adoption from a real Redis: the one that is installed or shipped, which counts entries, and Redis 6.2, which doesn't. */
 class AdoptionIT {
     private static final Map<Setting, Long> NO_WINDOW = Map.of(
             Setting.LIVE_MAX_EVENTS, Units.NONE, Setting.LIVE_MAX_AGE, Units.NONE, Setting.LIVE_MAX_BYTES, Units.NONE);
@@ -51,13 +52,15 @@ class AdoptionIT {
     /** Versions of Redis. */
     enum Version {
         INSTALLED,
-        SHIPPED;
+        OLDEST;
 
         RedisBinary binary() throws IOException {
-            String path = this == SHIPPED ? "" : Objects.requireNonNullElse(System.getenv("PATH"), "");
-            RedisBinary found = RedisBinary.find(path, Path.of("target", "redis-bin"));
+            String path = Objects.requireNonNullElse(System.getenv("PATH"), "");
+            RedisBinary found =
+                    this == OLDEST ? OldestRedis.orShipped() : RedisBinary.find(path, Path.of("target", "redis-bin"));
             SkippedTests.unless(
-                    this == SHIPPED || !found.version().startsWith("6."), "There is no redis-server 7 here");
+                    found.version().startsWith("6.") == (this == OLDEST),
+                    "Only Redis " + found.version() + " runs here");
             return found;
         }
     }

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A Redis of a test's own, with any configuration. The one that is shipped, or the one in the folder that {@code tidemark.redis.path}
+ * A Redis of a test's own, with any configuration. The {@link OldestRedis}, or the one in the folder that {@code tidemark.redis.path}
  * names.
  */
 public final class RedisProcess implements AutoCloseable {
@@ -119,7 +119,8 @@ public final class RedisProcess implements AutoCloseable {
     }
 
     public static RedisBinary binary() throws IOException {
-        return RedisBinary.find(System.getProperty("tidemark.redis.path", ""), Path.of("target", "redis-bin"));
+        String path = System.getProperty("tidemark.redis.path", "");
+        return path.isEmpty() ? OldestRedis.orShipped() : RedisBinary.find(path, Path.of("target", "redis-bin"));
     }
 
     private void awaitReady() throws IOException {

@@ -5,7 +5,7 @@ import dev.tidemark.livelog.process.RedisBinary;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The Redis of the system. Unlike the shipped one, it counts the entries that were ever added to a stream. */
+/** The Redis of the system. Unlike the oldest one, it counts the entries that were ever added to a stream. */
 final class InstalledRedis {
     private InstalledRedis() {}
 

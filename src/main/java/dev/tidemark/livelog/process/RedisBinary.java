@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import redis.embedded.core.ExecutableProvider;
 
 /**
  * A Redis server that can be run: {@code redis-server} or {@code valkey-server} of the PATH, else the one that the embedded-redis library
@@ -27,7 +26,9 @@ public record RedisBinary(Path executable, String version) {
     private static final String REDIS = "redis-server";
     private static final String VALKEY = "valkey-server";
     private static final Pattern VERSION = Pattern.compile("\\bv=(\\d+\\.\\d+\\.\\d+)");
+    private static final Pattern DENIED = Pattern.compile("\\berror(=|: )13\\b");
     private static final int VERSION_TIMEOUT_S = 10;
+    private static final String SHIPPED_VERSION = "7.0.15";
 
     /**
      * Finds a Redis server.
@@ -88,19 +89,15 @@ public record RedisBinary(Path executable, String version) {
     static @Nullable String resource(String os, String arch) {
         String machine = (os.startsWith("Mac") ? "darwin" : os.toLowerCase(Locale.ROOT)) + "-"
                 + arch.replace("aarch64", "arm64").replace("x86_64", "amd64");
-        return ExecutableProvider.newProvidedVersionsMap().values().stream()
-                .filter(path -> path.endsWith(machine))
-                .map(path -> path.substring(1))
-                .findFirst()
-                .orElse(null);
+        String name = REDIS + "-" + SHIPPED_VERSION + "-" + machine;
+        return RedisBinary.class.getResource("/" + name) == null ? null : name;
     }
 
     private static RedisBinary shipped(Path directory) throws IOException {
         String os = System.getProperty("os.name", "");
         String arch = System.getProperty("os.arch", "");
         String resource = resource(os, arch);
-        // The library knows more of them than the jar holds.
-        if (resource == null || ExecutableProvider.class.getResource("/" + resource) == null) {
+        if (resource == null) {
             throw new IOException(
                     "there is no redis-server or valkey-server (6.2 or newer) in the PATH, and none is shipped for "
                             + os + " on " + arch + ": install one, or name a Redis with --redis URL");
@@ -117,15 +114,16 @@ public record RedisBinary(Path executable, String version) {
         return new RedisBinary(executable, version.group(1));
     }
 
-    private static String hint(String printed) {
-        return printed.contains("libssl") || printed.contains("libcrypto")
-                ? "it needs OpenSSL 3 (libssl.so.3): install that"
-                : "see whether the file system of the data directory allows programs (noexec)";
+    /** The shipped binary is static, so no library can be missing. Java names the number of the error with which a start failed. */
+    static String hint(String printed) {
+        return DENIED.matcher(printed).find()
+                ? "see whether the file system of the data directory allows programs (noexec)"
+                : "see whether this system allows and can run a static Linux program";
     }
 
     private static Path extracted(String resource, Path directory) throws IOException {
         Path executable = directory.toAbsolutePath().resolve(resource);
-        try (InputStream in = ExecutableProvider.class.getResourceAsStream("/" + resource)) {
+        try (InputStream in = RedisBinary.class.getResourceAsStream("/" + resource)) {
             if (in == null) {
                 throw new IOException("the embedded-redis library has no " + resource);
             }

@@ -362,13 +362,9 @@ final class ChildRedisIT {
     @Test
     void dataOfANewerRedisIsNotLeftBehindByAnOlderOne() throws IOException {
         Files.createDirectories(data.resolve("redis/appendonlydir"));
-        if (RedisFacts.isAtLeast(RedisProcess.binary().version(), 7, 0)) {
-            ChildRedis child = start();
-            await(child.stop());
-            return;
-        }
-        AssertionError refused = assertThrows(AssertionError.class, this::start);
-        assertTrue(String.valueOf(refused.getCause()).contains("written by a newer Redis"));
+        Path bin = Files.createDirectories(data.resolve("path"));
+        fake(bin.resolve("redis-server"), "Redis server v=6.2.6");
+        assertTrue(failureWith(bin).contains("written by a newer Redis"));
     }
 
     @Test
@@ -414,9 +410,18 @@ final class ChildRedisIT {
 
     @Test
     void machinesWithoutAShippedRedisAreNamed() {
-        assertEquals("redis-server-6.2.7-linux-arm64", RedisBinary.resource("Linux", "aarch64"));
-        assertEquals("redis-server-6.2.6-v5-darwin-arm64", RedisBinary.resource("Mac OS X", "aarch64"));
+        assertEquals("redis-server-7.0.15-linux-arm64", RedisBinary.resource("Linux", "aarch64"));
+        assertEquals("redis-server-7.0.15-darwin-arm64", RedisBinary.resource("Mac OS X", "aarch64"));
         assertEquals(null, RedisBinary.resource("Linux", "riscv64"));
         assertEquals(null, RedisBinary.resource("Windows 11", "amd64"));
+    }
+
+    @Test
+    void onlyADeniedStartIsBlamedOnTheFileSystem() throws IOException {
+        ProcessBuilder notExecutable =
+                new ProcessBuilder(Files.createFile(data.resolve("program")).toString());
+        String denied = assertThrows(IOException.class, notExecutable::start).getMessage();
+        assertTrue(RedisBinary.hint(denied).contains("noexec"), denied);
+        assertFalse(RedisBinary.hint("Illegal instruction").contains("noexec"));
     }
 }
