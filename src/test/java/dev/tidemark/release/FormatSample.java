@@ -1,5 +1,7 @@
 package dev.tidemark.release;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.tidemark.server.Command;
 import dev.tidemark.server.ServerProcess;
 import io.vertx.core.json.JsonObject;
@@ -11,19 +13,28 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The setup of the tests that open a sample of a format. Each test gets the sample unpacked in {@link #work}, with the answers that were
- * recorded. If the sample's file is missing, this build writes it.
+ * recorded. If the sample's file is missing, this build writes it. The tests run again with each {@link Release}'s sample of that name.
  */
+@ParameterizedClass
+@MethodSource("dev.tidemark.release.FormatSample#places")
 abstract class FormatSample {
     private static final String RECORDED = "recorded.json";
 
     private final Path sample;
     private final Duration later;
     private final List<String> folders;
+
+    @Parameter
+    Path place;
 
     @TempDir
     Path work;
@@ -45,23 +56,41 @@ abstract class FormatSample {
     /** Writes the sample's folders into a directory, and gives the answers that the tests compare with. */
     abstract JsonObject record(Path into) throws Exception;
 
+    /** The folders with samples: those of the builds that began the formats, and those of releases. */
+    static Stream<Path> places() throws IOException {
+        return Stream.concat(Stream.of(Release.FOLDER.getParent()), Release.all().stream())
+                .map(folder -> folder.resolve(Release.FORMATS))
+                .filter(Files::isDirectory);
+    }
+
     @BeforeEach
     void unpack() throws Exception {
         if (!Files.exists(sample)) {
-            pack(Files.createDirectories(work.resolve("recording")));
+            pack(Files.createDirectories(work.resolve("recording")), sample.getParent());
         }
-        Release.tar("-xzf", sample, "--no-same-owner", "-C", work);
+        Path packed = place.resolve(sample.getFileName());
+        assumeTrue(Files.exists(packed), "that release is older than this format");
+        Release.tar("-xzf", packed, "--no-same-owner", "-C", work);
         recorded = new JsonObject(Files.readString(work.resolve(RECORDED)));
     }
 
-    private void pack(Path into) throws Exception {
+    /** Records a sample in the empty directory {@code into}, and packs it into a file of {@code folder}. */
+    void pack(Path into, Path folder) throws Exception {
         JsonObject answers = record(into);
         Files.writeString(
                 into.resolve(RECORDED),
                 answers.put("ended_ms", System.currentTimeMillis()).encode());
-        Files.createDirectories(sample.getParent());
-        List<Object> words = new ArrayList<>(List.of("-czSf", sample, "--owner=0", "--group=0", "--numeric-owner"));
-        words.addAll(List.of("--exclude=lock", "--exclude=redis.*", "--exclude=redis-server*", "-C", into, RECORDED));
+        Path packed = Files.createDirectories(folder).resolve(sample.getFileName());
+        List<Object> words = new ArrayList<>(List.of("-czSf", packed, "--owner=0", "--group=0", "--numeric-owner"));
+        words.addAll(List.of(
+                "--exclude=lock",
+                "--exclude=child",
+                "--exclude=out",
+                "--exclude=redis.*",
+                "--exclude=redis-server*",
+                "-C",
+                into,
+                RECORDED));
         words.addAll(folders);
         Release.tar(words.toArray());
     }

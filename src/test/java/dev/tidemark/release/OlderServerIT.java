@@ -10,6 +10,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.Api;
 import dev.tidemark.server.Command;
 import dev.tidemark.server.GroupAt;
+import dev.tidemark.server.Program;
 import dev.tidemark.server.ServerProcess;
 import dev.tidemark.server.Signals;
 import dev.tidemark.server.TestJvms;
@@ -25,9 +26,13 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
-/** The first release knows no marks of formats, and must be kept out by them all the same. {@code .ci/long} builds its jar. */
+/**
+ * A release's build beside today's. {@code .ci/long} builds the jars, and names the newest format of each in {@code tidemark.release.format}.
+ * The first release knows no marks of formats, and must be kept out by them all the same.
+ */
 @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
 class OlderServerIT extends NewerFormatContract {
     @Override
@@ -37,11 +42,18 @@ class OlderServerIT extends NewerFormatContract {
 
     @Override
     int format() {
-        return 1;
+        return Integer.getInteger("tidemark.release.format", 1);
+    }
+
+    boolean isFirstRelease() {
+        return format() == 1;
     }
 
     @Override
     String reason(String place) {
+        if (!isFirstRelease()) {
+            return "has format \\d+, and this version of Tidemark reads";
+        }
         return switch (place) {
             case "data" -> "doesn't hold an id";
             case "cluster" -> "belongs to the cluster 'needs-a-newer-version'";
@@ -54,6 +66,7 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void noStreamIsSpreadWhileSuchANodeLivesAndNoneJoinsAfterwards() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess old = node(jar(), "old", redis);
@@ -77,26 +90,31 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void placesWithBlocksOrPacksAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(BlockFormatIT.SAMPLE, "copy");
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void placesWithGroupsAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(GroupFormatIT.SAMPLE, "copy with groups");
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void placesWithFinishesAndLifetimesAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(LifetimeFormatIT.SAMPLE, "copy with lifetimes");
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void placesWithASharedQueueAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(YoungFormatIT.SAMPLE, "copy with a shared queue");
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void itsFollowersGetTheFinishAsAnEventAndDontComeAgainForEver() {
         try (ServerProcess present = ServerProcess.start(work.resolve("present"))) {
             TidemarkClient.at(present.url()).producer("run").finish(List.of(NewEvent.json("1")), "done");
@@ -139,6 +157,7 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     @Test
+    @EnabledIf("isFirstRelease")
     void noGroupIsMadeWhileSuchANodeLives() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess old = node(jar(), "old", redis);
@@ -177,10 +196,13 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     @Test
-    void withoutBlocksThereIsAWayBack() {
+    void withoutANewerFormatThereIsAWayBack() {
+        // The Redis in the older jar can't read the files of today's.
+        var unused = Program.REDIS_SERVER.path();
         Path data = work.resolve("there and back");
         List<String> lines = IntStream.range(0, 50).mapToObj(Integer::toString).toList();
-        try (ServerProcess present = ServerProcess.start(data, Map.of("TIDEMARK_ARCHIVE_BLOCKS", "false"))) {
+        try (ServerProcess present =
+                ServerProcess.start(data, Map.of("TIDEMARK_ARCHIVE_BLOCKS", "" + !isFirstRelease()))) {
             assertEquals(201, present.api().append("a", lines).status());
             present.terminate();
         }

@@ -53,13 +53,21 @@ final class Recorder {
                 work,
                 ".");
         Trees.delete(work);
+        for (FormatSample format : List.of(
+                new SpreadFormatIT(),
+                new BlockFormatIT(),
+                new GroupFormatIT(),
+                new LifetimeFormatIT(),
+                new YoungFormatIT())) {
+            format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
+            Trees.delete(work);
+        }
     }
 
     private void server() throws Exception {
         try (RedisProcess source = RedisProcess.start()) {
             Map<String, String> settings = Release.withTier(work.resolve("tier"));
-            // The Redis in the jar is the oldest, so all others can read its files.
-            settings.put("PATH", "");
+
             String[] flags = {"--source", "redis://127.0.0.1:" + source.port(), "--resp-port", "" + TestJvms.freePort()
             };
             try (ServerProcess server = ServerProcess.start(work.resolve("data"), settings, flags)) {

@@ -27,11 +27,13 @@ import java.util.stream.Stream;
  *                    stopped-tier/    its tier after an earlier stop in order; backup/ and export.ndjson are of that time, too
  *                    cluster/         Redis and tier of a node that was killed
  *                    tokens.yaml, app.log, app.log.tidemark
+ *   formats/         a {@link FormatSample} of each later format than the first
  * </pre>
  */
 final class Release {
     static final String SURFACE = "surface.txt";
     static final String SAMPLES = "samples.tar.gz";
+    static final String FORMATS = "formats";
     static final Path FOLDER = Path.of("src/test/resources/releases");
 
     private Release() {}
