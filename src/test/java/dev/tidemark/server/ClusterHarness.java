@@ -75,7 +75,7 @@ final class ClusterHarness implements AutoCloseable {
             settle("the spread stream", () -> spread.settle(ledger), ledger);
             settle("the short streams", () -> young.settle(ledger), ledger);
             boolean stalled = meter.lateMsMax() > STALLED_MS;
-            // The repair after a node was added is an ordered stop, which has the same limit.
+            // The repair after a node was added is an ordered stop, and counts as a part of the fault.
             long judgedMs = fault == ClusterFault.NODE_ADDED ? Math.max(silenceMs, repairMs) : silenceMs;
             return new ClusterRounds.Round(fault, judgedMs, repairMs, acked() - before, ledger, stalled);
         }

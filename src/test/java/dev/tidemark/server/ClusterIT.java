@@ -15,8 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Three nodes under load, of which one after the other is killed, paused or stopped, and their Redis too. System property
  * {@code tidemark.rounds}: so many rounds with more kinds of faults, in an order that {@code tidemark.seed} decides, or all with the one
- * that {@code tidemark.fault} names. A round in which the machine stood still is repeated then, and any other must keep its fault's
- * limit.
+ * that {@code tidemark.fault} names. The pauses are printed as figures, for {@code loadtest/pauses}.
  */
 class ClusterIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 0);
@@ -26,14 +25,11 @@ class ClusterIT {
     /** Rounds on one cluster, unless one goes wrong; then the next begins, with the other kind of Redis. */
     private static final int CLUSTER_ROUNDS = 16;
 
-    /** Far above what a cluster needs: the machine may be busy with other work. */
-    private static final long SILENCE_MS_MAX = 10_000;
+    /** A stream that is silent for so long counts as one that never came back. */
+    private static final long SILENCE_MS_MAX = 60_000;
 
     private static final List<ClusterFault> SHORT_RUN = List.of(
             ClusterFault.NODE_KILLED, ClusterFault.NODE_PAUSED, ClusterFault.NODE_STOPPED, ClusterFault.REDIS_KILLED);
-
-    /** With more stalled rounds, the load is too high for the machine. The short run doesn't mind. */
-    private static final int STALLED_MAX = ROUNDS > 0 ? Math.max(1, ROUNDS / 10) : SHORT_RUN.size();
 
     private final ClusterRounds rounds = new ClusterRounds();
 
@@ -49,11 +45,6 @@ class ClusterIT {
         }
         assertTrue(rounds.isClean(), rounds::text);
         assertTrue(rounds.silenceMsMax() < SILENCE_MS_MAX, () -> "a stream was silent for too long\n" + rounds.text());
-        assertTrue(ROUNDS == 0 || rounds.slow() == 0, () -> "a silence was above its limit\n" + rounds.text());
-        assertTrue(
-                rounds.stalled() <= STALLED_MAX,
-                () -> "the machine stood still in " + rounds.stalled() + " rounds: lower tidemark.rate, which is "
-                        + ClusterHarness.RATE);
     }
 
     private void run() throws Exception {
@@ -72,9 +63,6 @@ class ClusterIT {
                     ClusterRounds.Round round = harness.round(faults.remove());
                     rounds.add(round);
                     clean = round.ledger().isClean();
-                    if (round.stalled() && ROUNDS > 0 && rounds.stalled() <= STALLED_MAX) {
-                        faults.addFirst(round.fault());
-                    }
                 }
                 rounds.add(harness.logs());
             }

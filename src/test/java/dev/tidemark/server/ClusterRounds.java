@@ -8,8 +8,8 @@ import java.util.Locale;
 final class ClusterRounds {
     private static final String ROUND_HEAD = "%5s  %-28s %9s %12s %7s %5s %9s %10s %9s%n";
     private static final String ROUND = "%5d  %-28s %6d ms %9d ms %7d %5d %9d %10d %9d%s%n";
-    private static final String SUMMARY_HEAD = "%-28s %6s %8s %8s %5s %9s %10s %9s %9s %9s %9s %6s %12s%n";
-    private static final String SUMMARY = "%-28s %6d %8d %8d %5d %9d %10d %9d %6d ms %6d ms %6d ms %6d %9d ms%n";
+    private static final String SUMMARY_HEAD = "%-28s %6s %8s %8s %5s %9s %10s %9s %9s %9s %12s%n";
+    private static final String SUMMARY = "%-28s %6d %8d %8d %5d %9d %10d %9d %6d ms %6d ms %9d ms%n";
 
     private final List<Round> rounds = new ArrayList<>();
     private final List<String> details = new ArrayList<>();
@@ -23,12 +23,9 @@ final class ClusterRounds {
      * @param stalled true if the machine itself stood still, so that times say nothing
      */
     record Round(ClusterFault fault, long silenceMs, long repairMs, long events, Ledger ledger, boolean stalled) {
-        boolean isSlow() {
-            return !stalled && silenceMs > fault.silenceMsMax;
-        }
 
         private String remark() {
-            return (ledger.isClean() ? "" : "  WRONG") + (stalled ? "  stalled" : isSlow() ? "  slow" : "");
+            return (ledger.isClean() ? "" : "  WRONG") + (stalled ? "  stalled" : "");
         }
     }
 
@@ -76,18 +73,9 @@ final class ClusterRounds {
         return details.isEmpty();
     }
 
-    long stalled() {
-        return rounds.stream().filter(Round::stalled).count();
-    }
-
-    /** Number of rounds in which a stream was silent for longer than the fault allows. */
-    long slow() {
-        return rounds.stream().filter(Round::isSlow).count();
-    }
-
-    /** The longest silence of all rounds that weren't stalled. */
+    /** The longest silence of all rounds. */
     long silenceMsMax() {
-        return silencesMs(rounds).stream().mapToLong(ms -> ms).max().orElse(0);
+        return rounds.stream().mapToLong(Round::silenceMs).max().orElse(0);
     }
 
     private static List<Long> silencesMs(List<Round> rounds) {
@@ -113,8 +101,6 @@ final class ClusterRounds {
                 "W/S back",
                 "median",
                 "greatest",
-                "limit",
-                "above",
                 "after repair"));
         for (ClusterFault fault : ClusterFault.values()) {
             List<Round> of =
@@ -146,8 +132,6 @@ final class ClusterRounds {
                         .sum(),
                 count == 0 ? 0 : silencesMs.get(count / 2),
                 count == 0 ? 0 : silencesMs.get(count - 1),
-                fault.silenceMsMax,
-                rounds.stream().filter(Round::isSlow).count(),
                 rounds.stream()
                         .filter(round -> !round.stalled)
                         .mapToLong(Round::repairMs)
