@@ -134,4 +134,29 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Gatling's search for newer releases has no switch. A run against a server of its own needs no DNS, so it gets none. -->
+      <id>own-server</id>
+      <activation>
+        <property>
+          <name>!url</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>io.gatling</groupId>
+            <artifactId>gatling-maven-plugin</artifactId>
+            <configuration>
+              <jvmArgs combine.children="append">
+                <jvmArg>-Djdk.net.hosts.file=/etc/hosts</jvmArg>
+              </jvmArgs>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

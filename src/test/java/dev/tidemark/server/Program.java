@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 /**
  * Programs that others wrote and that tests need. On a machine without one, its tests are skipped, and the end of the build names them.
  * With the environment variable {@code PROGRAMS=required} they fail instead: {@code .ci/run} sets it and installs all of these.
+ * With {@code PROGRAMS=path}, only the {@code PATH} is searched, so that a short one hides them.
  */
 public enum Program {
     CHROMIUM("chromium", "chromium", "chromium-browser", "google-chrome"),
@@ -30,7 +31,8 @@ public enum Program {
 
     private static final String REQUIRED = "PROGRAMS";
     /** Programs of administrators aren't on everybody's {@code PATH}. */
-    private static final List<String> FOLDERS = List.of("/usr/sbin", "/sbin");
+    private static final List<String> FOLDERS =
+            "path".equals(System.getenv(REQUIRED)) ? List.of() : List.of("/usr/sbin", "/sbin");
 
     final String debianPackage;
     final List<String> names;

@@ -2,9 +2,9 @@ package dev.tidemark.event.filter;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.server.SkippedTests;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -31,7 +31,7 @@ class FilterComplianceTest {
 
     @Test
     void ourPartGivesTheSuitesResultsAndTheRestIsRefused() throws IOException {
-        assumeTrue(Files.isRegularFile(SUITE), "the JSONPath Compliance Test Suite isn't at " + SUITE);
+        SkippedTests.unless(Files.isRegularFile(SUITE), "the JSONPath Compliance Test Suite isn't at " + SUITE);
         int right = 0;
         int invalid = 0;
         int outside = 0;

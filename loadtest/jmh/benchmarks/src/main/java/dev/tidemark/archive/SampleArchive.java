@@ -1,9 +1,9 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.benchmark.Payloads;
 import dev.tidemark.benchmark.TemporaryDirectory;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;

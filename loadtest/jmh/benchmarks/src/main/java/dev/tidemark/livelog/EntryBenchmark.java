@@ -53,7 +53,7 @@ public class EntryBenchmark {
             request = Request.cmd(Command.XADD).arg(KEY).arg("NOMKSTREAM");
             EntryCodec.addEntry(events.get(0), request);
         } else {
-            request = Scripts.append(SHA1, KEY, events);
+            request = Scripts.append(SHA1, KEY, events, 0);
         }
         return ((RequestImpl) request).encode();
     }
