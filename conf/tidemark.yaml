@@ -61,10 +61,16 @@ resp:
   port: none
   # true lets them append (XADD), use consumer groups, and delete streams (DEL), as far as their tokens allow. (--resp-write)
   write: false
-  # XRANGE, XREVRANGE and XREAD without COUNT fail if they would give more entries. 1 to 100000000.
+  # EXPIRE, PEXPIRE and PERSIST, if write is true.
+  #   refuse    an error, as for an unknown command
+  #   ignore    report success, and keep the stream
+  #   apply     set or clear expire_after, which deletes a stream with its whole archive
+  expire: refuse
+  # Without COUNT, XREAD gives at most so many entries of a stream, and XRANGE and XREVRANGE fail above. 1 to 100000000.
   entries_max: 100000
   # Where events are missing, an answer ends, and a read that goes on there gets an error that names the next place.
   #   error     tell the client so
+  #   once      tell it so, and pass the gap when the same connection repeats the read; for frameworks
   #   continue  pass what is missing silently, as Redis does
   on_gap: error
 

@@ -92,6 +92,8 @@ final class RestoreCommand implements Callable<Integer> {
                 + (members == 0 ? "" : ", " + members + " left out")
                 + (expired == 0 ? "" : "; " + expired + " will expire at the first start") + "\n");
         terminal.flush();
+        terminal.note(
+                "readers get a gap where the backup ends; Redis clients that only repeat a failed read need resp.on_gap: once");
         return damaged + members == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 

@@ -27,6 +27,7 @@ import dev.tidemark.relay.Relays;
 import dev.tidemark.remote.RemoteReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;
@@ -106,6 +107,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     @Override
     public Future<Put> put(StreamName name, Map<String, @Nullable Object> settings) {
         return call(name, shard -> shard.ingest().put(name, settings));
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return call(name, shard -> shard.ingest().expire(name, expiry));
     }
 
     @Override

@@ -95,7 +95,7 @@ final class Claims {
     private boolean qualifies(Kept kept) {
         return claim.kind() == Claim.Kind.OWN
                 ? kept.mark.consumer().equals(claim.consumer())
-                : claim.idleMsMin() <= 0 || ledger.ports.clock().wallMs() - kept.mark.givenMs() >= claim.idleMsMin();
+                : kept.mark.isIdle(claim.idleMsMin(), ledger.ports.clock().wallMs());
     }
 
     private Claimed decide(List<Position> ids, Fetch found) {

@@ -52,6 +52,9 @@ public interface Groups {
     /** Applies a verb to events. */
     Future<Settled> settle(GroupId group, Settle settle);
 
+    /** Takes pending events from their consumers, and makes them due. Gives their number. */
+    Future<Integer> release(GroupId group, Release release);
+
     /** Hands pending events to a consumer. */
     Future<Claimed> claim(GroupId group, Claim claim);
 

@@ -20,6 +20,11 @@ record Mark(String consumer, State state, long deliveries, long givenMs, long du
         return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;
     }
 
+    /** True if the event was given at least so long ago, or is nobody's. */
+    boolean isIdle(long idleMsMin, long wallMs) {
+        return idleMsMin <= 0 || wallMs - givenMs >= idleMsMin || consumer.equals(Release.NOBODY);
+    }
+
     Mark due() {
         return dueWith(deliveries);
     }

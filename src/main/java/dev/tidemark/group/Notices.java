@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warnings about groups, for the health check and the log. Each ends by itself unless it is repeated. Any thread. */
-final class Notices {
+/** Warnings about groups and readers, for the health check and the log. Each ends by itself unless it is repeated. Any thread. */
+public final class Notices {
 
     /** Lifetime of a warning about a state, which the next take meets again. */
     static final long STATE_MS = 60_000;
@@ -24,12 +24,12 @@ final class Notices {
 
     private record Notice(String text, long untilNs) {}
 
-    Notices(Clock clock) {
+    public Notices(Clock clock) {
         this.clock = clock;
     }
 
     /** @param subject the thing that the text tells of; it has one warning at a time */
-    void warn(Object subject, String text, long lifetimeMs) {
+    public void warn(Object subject, String text, long lifetimeMs) {
         String key = subject.toString();
         if (notices.containsKey(key) || current().size() < NOTICES_MAX) {
             Notice before = notices.put(key, new Notice(text, clock.monotonicNs() + lifetimeMs * 1_000_000));
@@ -45,7 +45,7 @@ final class Notices {
         }
     }
 
-    List<String> current() {
+    public List<String> current() {
         long nowNs = clock.monotonicNs();
         notices.values().removeIf(notice -> notice.untilNs - nowNs < 0);
         return notices.entrySet().stream()

@@ -64,6 +64,11 @@ public record RoutedGroups(Function<StreamName, Groups> shards) implements Group
     }
 
     @Override
+    public Future<Integer> release(GroupId group, Release release) {
+        return at(group.stream()).release(group, release);
+    }
+
+    @Override
     public Future<Claimed> claim(GroupId group, Claim claim) {
         return at(group.stream()).claim(group, claim);
     }

@@ -211,6 +211,11 @@ public final class ShardGroups implements Groups {
     }
 
     @Override
+    public Future<Integer> release(GroupId group, Release release) {
+        return call(group, groups -> groups.release(group, release));
+    }
+
+    @Override
     public Future<Claimed> claim(GroupId group, Claim claim) {
         return call(group, groups -> groups.claim(group, claim));
     }

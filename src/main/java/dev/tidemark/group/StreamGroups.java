@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ final class StreamGroups {
 
     /** Longest wait for the archive, and in a cluster for the tier. */
     private static final long ARCHIVE_MS = 10_000;
+
+    /** Most bytes of events that a release reads, to see that they exist. */
+    private static final long FORCED_BYTES_MAX = 4 << 20;
 
     private final Ledger ledger;
     private final JournalLog log;
@@ -182,6 +186,20 @@ final class StreamGroups {
 
     Future<Groups.Settled> settle(GroupId id, Settle settle) {
         return with(id, parts -> ledger.answer(parts.verbs.settle(settle)));
+    }
+
+    Future<Integer> release(GroupId id, Release release) {
+        return with(id, parts -> forced(parts.group, release))
+                .compose(forced -> with(id, parts -> ledger.answer(parts.verbs.release(release, forced))));
+    }
+
+    /** The events that a release adds to the pending ones. */
+    private Future<Set<Position>> forced(Group group, Release release) {
+        List<Position> ids = release.ids().stream()
+                .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))
+                .toList();
+        return Fetch.of(ledger.source, ledger.ports.loop(), ids, FORCED_BYTES_MAX)
+                .map(found -> Set.copyOf(found.events.keySet()));
     }
 
     Future<Claimed> claim(GroupId id, Claim claim) {

@@ -144,6 +144,34 @@ final class Verbs {
         given.forEach(kept -> mark(kept.id, kept.mark.dueWith(kept.mark.deliveries() - 1)));
     }
 
+    /**
+     * Carries out a release, and gives the number of its ids that it applied to.
+     *
+     * @param forced events of the stream that become pending if they aren't
+     */
+    int release(Release release, Set<Position> forced) {
+        long wallMs = ledger.ports.clock().wallMs();
+        List<Position> released = new ArrayList<>();
+        for (Position id : release.ids()) {
+            Kept kept = group.pending.get(id);
+            if (kept != null || (forced.contains(id) && !group.keeps(id) && group.roomToKeep() > 0)) {
+                Mark before = kept == null ? Mark.held(Release.NOBODY, 0, wallMs, 0) : kept.mark;
+                mark(id, Mark.held(Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
+                count(kept == null ? 1 : 0, 0, 0, 0);
+                released.add(id);
+            }
+        }
+        // Where a hopeless event can't die, it waits for a claim. Takes would give it again and again.
+        giveBack(
+                released.stream()
+                        .distinct()
+                        .map(id -> Objects.requireNonNull(group.pending.get(id)))
+                        .filter(kept -> release.cause() != Release.Cause.HOPELESS || group.isUsedUp(kept))
+                        .toList(),
+                kept -> 0);
+        return released.size();
+    }
+
     Groups.Settled settle(Settle settle) {
         Holder holder = group.consumers.get(settle.consumer());
         if (holder != null) {

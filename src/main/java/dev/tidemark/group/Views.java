@@ -51,7 +51,7 @@ final class Views {
                 behind,
                 behindMs,
                 behind == null ? null : lastOrdinal - behind,
-                group.consumers.size(),
+                group.consumers.size() - (group.consumers.containsKey(Release.NOBODY) ? 1 : 0),
                 withConsumers ? consumers() : List.of(),
                 trouble(next));
     }
@@ -69,6 +69,7 @@ final class Views {
     private List<GroupInfo.Consumer> consumers() {
         long nowMs = ledger.ports.nowMs();
         return group.consumers.entrySet().stream()
+                .filter(known -> !known.getKey().equals(Release.NOBODY))
                 .map(known -> new GroupInfo.Consumer(
                         known.getKey(), known.getValue().pending, nowMs - known.getValue().seenMs))
                 .sorted(Comparator.comparing(GroupInfo.Consumer::name))
@@ -82,7 +83,7 @@ final class Views {
                         .takeWhile(kept -> !kept.id.isAfter(query.through()))
                         .filter(kept ->
                                 query.consumer() == null || kept.mark.consumer().equals(query.consumer()))
-                        .filter(kept -> query.idleMsMin() <= 0 || wallMs - kept.mark.givenMs() >= query.idleMsMin())
+                        .filter(kept -> kept.mark.isIdle(query.idleMsMin(), wallMs))
                         .limit(query.limit() + 1L)
                         .map(kept -> event(kept, wallMs))
                         .toList();

@@ -21,6 +21,7 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.HeapRoom;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.netty.buffer.ByteBuf;
@@ -293,6 +294,11 @@ public final class StreamIngest implements Ingest {
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return streams.expire(name, expiry);
     }
 
     @Override

@@ -93,7 +93,15 @@ final class StreamWriter {
     /** Stores events, and gives their ids. */
     Future<List<Position>> append(ReadyEvents ready) {
         Request request = new Request(
-                ready.stream(), ready.member(), ready.events(), null, null, ready.connection(), false, null, Map.of());
+                ready.stream(),
+                ready.member(),
+                ready.events(),
+                ready.once(),
+                null,
+                ready.connection(),
+                false,
+                null,
+                Map.of());
         return append(request, weight(ready.events(), null), ready.creates())
                 .map(result -> result.ids().stream().map(EventId::position).toList());
     }

@@ -2,6 +2,7 @@ package dev.tidemark.ingest;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
 
@@ -15,6 +16,9 @@ public interface Writes {
 
     /** Creates a stream as its first append would, unless it exists. */
     Future<Void> create(StreamName name);
+
+    /** See {@link dev.tidemark.stream.Streams#expire}. */
+    Future<Boolean> expire(StreamName name, Expiry expiry);
 
     /**
      * Deletes a stream; fails with "not found" if there is none.

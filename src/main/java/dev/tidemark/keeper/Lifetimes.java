@@ -6,11 +6,16 @@ import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +30,9 @@ public final class Lifetimes {
 
     /** Longest interval at which an adopted stream is checked for the absence of its key. */
     private static final long KEY_LOOK_MS = 60_000;
+
+    /** A lifetime that is set again begins anew only if it has run for longer, so that not each append comes with a write of the record. */
+    private static final long RENEWAL_MS = 1_000;
 
     private final StreamDirectory streams;
     private final Sources sources;
@@ -138,6 +146,60 @@ public final class Lifetimes {
                         () -> stream.gate.alone(() -> may && isOver(stream, expiresMs(stream))
                                 ? streams.remove(stream, sources::expired).mapEmpty()
                                 : Future.succeededFuture())));
+    }
+
+    // ---- the time that is left
+
+    /** See {@link Streams#expiresInMs}. */
+    Future<Long> expiresInMs(StreamName name) {
+        return settle(name).map(settled -> leftMs(existing(name)));
+    }
+
+    /** See {@link Streams#expire}. */
+    Future<Boolean> change(StreamName name, Expiry expiry) {
+        return settle(name)
+                .compose(settled -> streams.changes.run(name, () -> {
+                    KeeperStream stream = existing(name);
+                    if (stream.id().generation().isAdopted()) {
+                        throw stream.readOnly();
+                    }
+                    boolean applies = expiry.appliesTo(leftMs(stream));
+                    return applies && expiry.lifetimeMs() > 0
+                            ? begin(stream, expiry.lifetimeMs()).map(true)
+                            : Future.succeededFuture(applies);
+                }));
+    }
+
+    private Future<?> begin(KeeperStream stream, long lifetimeMs) {
+        if (lifetimeMs != stream.settings().expireAfterMs()) {
+            return streams.update(stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs), null);
+        }
+        return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
+                ? notIdleBefore(stream, clock.wallMs())
+                : Future.succeededFuture();
+    }
+
+    /** Makes the time of a stream's last append known, and deletes the stream if its time is over. */
+    private Future<Void> settle(StreamName name) {
+        KeeperStream stream = streams.find(name);
+        if (stream == null || expiresMs(stream) == Long.MAX_VALUE) {
+            return Future.succeededFuture();
+        }
+        Future<Void> known = stream.isIdle() && stream.idling().isWhole ? Future.succeededFuture() : stream.open();
+        return known.compose(opened -> Objects.requireNonNullElse(expireIfDue(stream), Future.succeededFuture()));
+    }
+
+    private KeeperStream existing(StreamName name) {
+        KeeperStream stream = streams.find(name);
+        if (stream == null || !StreamList.shows(stream)) {
+            throw Problem.noStream(name);
+        }
+        return stream;
+    }
+
+    private long leftMs(KeeperStream stream) {
+        long atMs = expiresMs(stream);
+        return atMs == Long.MAX_VALUE ? Units.NONE : Math.max(0, atMs - clock.wallMs());
     }
 
     // ---- the record

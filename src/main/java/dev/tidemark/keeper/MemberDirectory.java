@@ -78,8 +78,8 @@ public final class MemberDirectory {
 
     /** Ends the creation of a spread stream, unless it is being deleted by now. */
     public Future<Void> endCreation(KeeperStream head, Membership.State next) {
-        return streams.catalog.revise(
-                head.entry, record -> Membership.NEW_HEAD.equals(record.membership()) ? record.in(next) : record);
+        return streams.reviseHead(
+                head, record -> Membership.NEW_HEAD.equals(record.membership()) ? record.in(next) : record);
     }
 
     /** Deletes a head whose other members are gone. */

@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
@@ -14,6 +15,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Turns;
+import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -37,6 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +60,7 @@ public final class StreamDirectory implements Streams {
     private final Sources sources;
     private final boolean autoCreate;
     final StreamCount count;
+    final PrefixCounts listed = new PrefixCounts(this);
     private final Clock clock;
     final CallerContext callers;
     /** All streams but the idle ones. */
@@ -168,6 +172,11 @@ public final class StreamDirectory implements Streams {
         return new StreamList(this, after, wanted, limit).of(prefixes);
     }
 
+    @Override
+    public long count(List<String> prefixes) {
+        return listed.count(prefixes);
+    }
+
     /** The streams that aren't idle, in the order of their names, as a live view without a copy. */
     public Collection<KeeperStream> view() {
         return awake.values();
@@ -205,6 +214,16 @@ public final class StreamDirectory implements Streams {
     @Override
     public @Nullable Future<Void> expireIfDue(LiveStream stream) {
         return lifetimes.expireIfDue((KeeperStream) stream);
+    }
+
+    @Override
+    public Future<Long> expiresInMs(StreamName name) {
+        return lifetimes.expiresInMs(name);
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return lifetimes.change(name, expiry);
     }
 
     @Override
@@ -303,6 +322,7 @@ public final class StreamDirectory implements Streams {
         StreamName name = stream.name();
         stream.idsFromMs = deletedAheadMs.getOrDefault(name, 0L) + 1;
         count.add(stream);
+        listed.begin(name);
         IdleStreams others = idle;
         if (others != null) {
             others.creating(stream);
@@ -316,7 +336,8 @@ public final class StreamDirectory implements Streams {
                     tell(stream);
                     return new Created(stream, true);
                 })
-                .onFailure(failure -> count.remove(stream));
+                .onFailure(failure -> count.remove(stream))
+                .andThen(ended -> listed.end(name));
     }
 
     Future<Created> update(KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
@@ -382,9 +403,15 @@ public final class StreamDirectory implements Streams {
             // The head of a spread stream goes last.
             return stream.membership() == null
                     ? remove(stream)
-                    : catalog.revise(stream.entry, record -> record.in(Membership.State.DELETING))
+                    : reviseHead(stream, record -> record.in(Membership.State.DELETING))
                             .map("");
         });
+    }
+
+    /** Changes the state of a spread stream, which is listed only while it is live. */
+    Future<Void> reviseHead(KeeperStream head, UnaryOperator<StreamRecord> change) {
+        listed.begin(head.name());
+        return catalog.revise(head.entry, change).andThen(ended -> listed.end(head.name()));
     }
 
     /** Deletes a stream, in the turn of its name. */
@@ -394,6 +421,7 @@ public final class StreamDirectory implements Streams {
 
     /** @param leave ends the adoption, if the stream has one */
     Future<String> remove(KeeperStream stream, Function<LiveStream, Future<Void>> leave) {
+        listed.begin(stream.name());
         return catalog.bury(stream.entry)
                 .compose(marked -> {
                     if (stream.idling != null) {
@@ -408,7 +436,8 @@ public final class StreamDirectory implements Streams {
                 })
                 .compose(left -> new JournalDirectory(this).follow(stream).map(left))
                 .compose(left -> keepers.close(stream).map(left))
-                .compose(left -> catalog.remove(stream.entry).map(left));
+                .compose(left -> catalog.remove(stream.entry).map(left))
+                .andThen(ended -> listed.end(stream.name()));
     }
 
     /** See {@link dev.tidemark.stream.TakeIn#startAnew}. */
@@ -420,6 +449,8 @@ public final class StreamDirectory implements Streams {
             }
             long nowMs = clock.wallMs();
             StreamName past = pastName(stream.name(), nowMs);
+            List<StreamName> both = List.of(stream.name(), past);
+            both.forEach(listed::begin);
             return foldAll(stream)
                     .compose(folded -> keepers.close(stream))
                     .compose(closed -> catalog.renew(stream.entry, past, nowMs))
@@ -432,8 +463,9 @@ public final class StreamDirectory implements Streams {
                         stream.renewed();
                         List.of(stream, fresh, kept).forEach(this::tell);
                         LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
-                        return fresh;
-                    });
+                        return (LiveStream) fresh;
+                    })
+                    .andThen(done -> both.forEach(listed::end));
         });
     }
 

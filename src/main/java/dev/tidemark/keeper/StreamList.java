@@ -29,15 +29,19 @@ final class StreamList {
     }
 
     List<LiveStream> of(List<String> prefixes) {
-        String wider = null;
+        widest(prefixes).forEach(this::add);
+        return found;
+    }
+
+    /** The prefixes in order, without those whose streams another one has too. */
+    static List<String> widest(List<String> prefixes) {
+        List<String> widest = new ArrayList<>();
         for (String prefix : new TreeSet<>(prefixes)) {
-            // The streams of a narrower prefix are listed already.
-            if (wider == null || !prefix.startsWith(wider)) {
-                wider = prefix;
-                add(prefix);
+            if (widest.isEmpty() || !prefix.startsWith(widest.get(widest.size() - 1))) {
+                widest.add(prefix);
             }
         }
-        return found;
+        return widest;
     }
 
     private void add(String prefix) {
@@ -64,10 +68,14 @@ final class StreamList {
 
     private void take(String name) {
         KeeperStream stream = name.equals(after) || !wanted.test(name) ? null : directory.find(new StreamName(name));
-        Membership member = stream == null ? null : stream.membership();
-        // The head stands for a spread stream.
-        if (stream != null && (member == null || (member.isHead() && member.isLive()))) {
+        if (stream != null && shows(stream)) {
             found.add(stream);
         }
+    }
+
+    /** False for the members of a spread stream but its head, which stands for all. */
+    static boolean shows(KeeperStream stream) {
+        Membership member = stream.membership();
+        return member == null || (member.isHead() && member.isLive());
     }
 }

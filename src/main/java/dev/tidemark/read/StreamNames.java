@@ -18,4 +18,7 @@ public interface StreamNames {
 
     /** Number of the names with one of these beginnings. */
     Future<Long> count(List<String> prefixes);
+
+    /** See {@link dev.tidemark.stream.Streams#expiresInMs}. */
+    Future<Long> expiresInMs(StreamName name);
 }

@@ -1,6 +1,8 @@
 package dev.tidemark.remote;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.read.StreamNames;
 import io.vertx.core.Future;
 import java.util.List;
@@ -37,6 +39,19 @@ public final class RemoteNames implements StreamNames {
     public Future<Long> count(List<String> prefixes) {
         return fromEach(shard -> shard.count(prefixes))
                 .map(counts -> counts.stream().mapToLong(Long::longValue).sum());
+    }
+
+    /** An owner of an older version can't be asked. Its streams count as ones that don't expire, as on its own port. */
+    @Override
+    public Future<Long> expiresInMs(StreamName name) {
+        return shards.at(Shards.home(name, shards.count()), ShardReads.class)
+                .expiresInMs(name)
+                .recover(failure -> failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
+                        ? has(name)
+                                .compose(has -> has
+                                        ? Future.succeededFuture(Units.NONE)
+                                        : Future.failedFuture(Problem.noStream(name)))
+                        : Future.failedFuture(failure));
     }
 
     private <T> Future<List<T>> fromEach(Function<ShardReads, Future<T>> call) {

@@ -57,6 +57,9 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.StreamNames#count}. */
     Future<Long> count(List<String> prefixes);
 
+    /** See {@link dev.tidemark.stream.Streams#expiresInMs}. */
+    Future<Long> expiresInMs(StreamName name);
+
     /** Finds where a subscription begins. */
     Future<Start> start(StreamName name, SubscribeRequest request);
 

@@ -8,6 +8,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandPorts;
 import dev.tidemark.resp.command.Commands;
 import dev.tidemark.resp.command.Keyspace;
+import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.resp.command.TailWatch;
 import dev.tidemark.resp.command.Writing;
@@ -68,6 +69,7 @@ public final class RespEdge extends VerticleBase {
             ClientLimits limits,
             ScanCursors cursors,
             AtomicInteger blocked,
+            PortNotices notices,
             EventLoop.Current loops,
             Clock clock) {
         public static Parts of(
@@ -79,6 +81,7 @@ public final class RespEdge extends VerticleBase {
                 AccessControl access,
                 Connections connections,
                 ClientLimits limits,
+                PortNotices notices,
                 Clock clock) {
             ScanCursors cursors = new ScanCursors(keyspace.cursorBase());
             return new Parts(
@@ -91,6 +94,7 @@ public final class RespEdge extends VerticleBase {
                     limits,
                     cursors,
                     new AtomicInteger(),
+                    notices,
                     new VertxLoops(vertx),
                     clock);
         }
@@ -108,8 +112,8 @@ public final class RespEdge extends VerticleBase {
                 parts.reads,
                 parts.keyspace,
                 parts.writing,
-                options.entriesMax(),
-                options.passesGaps(),
+                options.commands(),
+                parts.notices,
                 new TailWatch(parts.keyspace, loop),
                 parts.cursors,
                 parts.blocked,
@@ -162,7 +166,11 @@ public final class RespEdge extends VerticleBase {
         String address = remote == null ? "" : String.valueOf(remote.hostAddress());
         Client client = new Client(NUMBERS.incrementAndGet(), address, parts.access);
         RespConnection connection = new RespConnection((NetSocketInternal) socket, client, common);
-        if (stopping || !parts.connections.admits(connection.channel(), clients, parts.clock.monotonicNs())) {
+        if (stopping) {
+            connection.refuse(new ErrorReply("TRYAGAIN the server is stopping; connect again"));
+            return;
+        }
+        if (!parts.connections.admits(connection.channel(), clients, parts.clock.monotonicNs())) {
             connection.refuse(ErrorReply.error("max number of clients reached"));
             return;
         }

@@ -1,6 +1,7 @@
 package dev.tidemark.resp;
 
 import dev.tidemark.edge.Certificates;
+import dev.tidemark.resp.command.CommandOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,8 +9,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param host address to listen on
  * @param port TCP port, which the edges of one Vert.x instance share
- * @param entriesMax most entries of an answer to a read without COUNT
- * @param passesGaps true to pass gaps silently, as Redis does
  * @param tls certificates; null for plain TCP
  * @param pingMs time without any answer after which a client's machine is lost
  * @param closeMs time that a shutdown, or the closing of one connection, may take
@@ -17,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record RespOptions(
         String host,
         int port,
-        int entriesMax,
-        boolean passesGaps,
+        CommandOptions commands,
         @Nullable Certificates tls,
         long pingMs,
         long closeMs) {}

@@ -49,8 +49,12 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
 
     @Override
     public Future<Long> count(List<String> prefixes) {
-        return Future.succeededFuture(
-                (long) streams.list(prefixes, "", Integer.MAX_VALUE).size());
+        return Future.succeededFuture(streams.count(prefixes));
+    }
+
+    @Override
+    public Future<Long> expiresInMs(StreamName name) {
+        return streams.expiresInMs(name);
     }
 
     @Override

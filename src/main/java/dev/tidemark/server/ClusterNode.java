@@ -243,7 +243,12 @@ final class ClusterNode extends Service {
         return new Ports(
                 edges,
                 new Backend(
-                        streams, reads, reads, groups, health, new Backend.Spreading(spreads, node, shards.served())),
+                        streams,
+                        reads,
+                        reads,
+                        groups,
+                        edges.withResp(health),
+                        new Backend.Spreading(spreads, node, shards.served())),
                 http,
                 settings.resp(http),
                 trust,

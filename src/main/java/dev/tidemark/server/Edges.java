@@ -8,6 +8,7 @@ import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.http.Backend;
+import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
@@ -17,6 +18,7 @@ import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.Keyspace;
+import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.Writing;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
@@ -24,6 +26,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
 import dev.tidemark.server.config.FreePorts;
+import dev.tidemark.server.health.RespHealth;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
@@ -67,6 +70,7 @@ final class Edges {
     private final ConnectionMemory waiting;
     private final ConnectionMemory events;
     private final ClientLimits limits;
+    private final PortNotices respNotices;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
@@ -87,6 +91,7 @@ final class Edges {
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
+        respNotices = new PortNotices(clock);
         waiting = settings.connectionMemory(clock);
         events = settings.eventMemory(clock);
         this.certificates = Stream.of(
@@ -107,6 +112,11 @@ final class Edges {
     /** See {@link AccessControl#warnings}. */
     List<String> warnings() {
         return access.warnings();
+    }
+
+    /** Adds the check and the metric of the port for Redis clients. */
+    Health withResp(Health others) {
+        return new RespHealth(others, respNotices, clock);
     }
 
     /** The token with which the server calls itself. */
@@ -184,7 +194,7 @@ final class Edges {
                 : null;
         BodyMemory bodies = new BodyMemory(settings.respBodiesBytesMax(), clock);
         RespEdge.Parts shared = RespEdge.Parts.of(
-                vertx, backend.reads(), keyspace, writing, bodies, access, connections, limits, clock);
+                vertx, backend.reads(), keyspace, writing, bodies, access, connections, limits, respNotices, clock);
         for (int i = 0; i < count; i++) {
             respEdges.add(new RespEdge(shared, options));
         }

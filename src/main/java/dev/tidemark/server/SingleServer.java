@@ -57,7 +57,7 @@ final class SingleServer extends Service {
                 edges::warnings,
                 clock,
                 steps::areStopping);
-        return edges.deploy(shard.backend(health), shard.streams())
+        return edges.deploy(shard.backend(edges.withResp(health)), shard.streams())
                 .compose(open -> {
                     port = edges.port();
                     String host = configuration.get(ConfigurationKey.HTTP_HOST);

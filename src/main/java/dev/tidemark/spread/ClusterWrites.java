@@ -6,6 +6,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Supplier;
@@ -24,7 +25,9 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
     }
 
     private Future<List<Position>> asWhole(ReadyEvents events) {
-        return at(events.stream(), 0).store(events).recover(failure -> {
+        WriteCalls owner = at(events.stream(), 0);
+        Future<List<Position>> stored = events.key() == null ? owner.store(events) : owner.storeWithKey(null, events);
+        return stored.recover(failure -> {
             Spread told = Spread.toldBy(events.stream(), failure);
             if (told == null) {
                 return Future.failedFuture(failure);
@@ -44,21 +47,28 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
     private Future<List<Position>> inMember(
             Spread spread, ReadyEvents whole, Supplier<Future<List<Position>>> ifAbsent) {
         ReadyEvents events = whole.forMemberAmong(spread.members());
-        return at(spread.name(), events.member())
-                .storeInMember(spread.id(), events)
-                .recover(failure -> {
-                    if (!SpreadPorts.is(Problem.Kind.NOT_FOUND, failure)) {
-                        return Future.failedFuture(failure);
-                    }
-                    spreads.forget(spread.name());
-                    spreads.missed(spread.name(), events.member());
-                    return ifAbsent.get();
-                });
+        WriteCalls owner = at(spread.name(), events.member());
+        Future<List<Position>> stored = events.key() == null
+                ? owner.storeInMember(spread.id(), events)
+                : owner.storeWithKey(spread.id(), events);
+        return stored.recover(failure -> {
+            if (!SpreadPorts.is(Problem.Kind.NOT_FOUND, failure)) {
+                return Future.failedFuture(failure);
+            }
+            spreads.forget(spread.name());
+            spreads.missed(spread.name(), events.member());
+            return ifAbsent.get();
+        });
     }
 
     @Override
     public Future<Void> create(StreamName name) {
         return at(name, 0).create(name);
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return at(name, 0).expire(name, expiry);
     }
 
     @Override

@@ -8,11 +8,13 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the writes to one shard of this node. Any event loop. */
 public record LocalWrites(Streams streams, Writes writes) implements WriteCalls {
@@ -33,6 +35,11 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
                 : Future.failedFuture(Problem.noStream(id.name()));
     }
 
+    @Override
+    public Future<List<Position>> storeWithKey(@Nullable StreamId spread, ReadyEvents events) {
+        return spread == null ? store(events) : storeInMember(spread, events);
+    }
+
     private static boolean isLiveMember(LiveStream stream) {
         Membership member = stream.membership();
         return member != null && member.isLive();
@@ -41,6 +48,11 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
     @Override
     public Future<Void> create(StreamName name) {
         return writes.create(name);
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return writes.expire(name, expiry);
     }
 
     @Override

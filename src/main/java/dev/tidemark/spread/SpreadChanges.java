@@ -13,6 +13,7 @@ import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.Turns;
+import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -81,6 +82,21 @@ public final class SpreadChanges implements Streams {
             return inTime(settle((KeeperStream) put.stream()), name)
                     .compose(settled -> put.stream().isDeleted() ? put(name, changes) : Future.succeededFuture(put));
         });
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return streams.expire(name, expiry);
+    }
+
+    @Override
+    public Future<Long> expiresInMs(StreamName name) {
+        return streams.expiresInMs(name);
+    }
+
+    @Override
+    public long count(List<String> prefixes) {
+        return streams.count(prefixes);
     }
 
     @Override

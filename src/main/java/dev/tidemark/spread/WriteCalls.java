@@ -5,8 +5,10 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.remote.RunsOnce;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The writes that a shard takes from any node; see {@link Writes}. */
 public interface WriteCalls {
@@ -18,7 +20,18 @@ public interface WriteCalls {
     @RunsOnce
     Future<List<Position>> storeInMember(StreamId stream, ReadyEvents events);
 
+    /**
+     * Appends events that have an idempotency key. This is a call of its own, because a node of an older version would drop the key.
+     *
+     * @param spread null for a whole stream
+     */
+    @RunsOnce
+    Future<List<Position>> storeWithKey(@Nullable StreamId spread, ReadyEvents events);
+
     Future<Void> create(StreamName name);
+
+    /** See {@link dev.tidemark.stream.Streams#expire}. */
+    Future<Boolean> expire(StreamName name, Expiry expiry);
 
     /** A second run could delete a stream that was created after the first. */
     @RunsOnce

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.Units;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,11 @@ public interface Streams {
                 .filter(stream -> wanted.test(stream.name().value()))
                 .limit(limit)
                 .toList();
+    }
+
+    /** Number of the streams that {@link #list} gives for these prefixes. */
+    default long count(List<String> prefixes) {
+        return list(prefixes, "", Integer.MAX_VALUE).size();
     }
 
     /**
@@ -87,6 +93,16 @@ public interface Streams {
      */
     default @Nullable Future<Void> expireIfDue(LiveStream stream) {
         return null;
+    }
+
+    /** Time until a stream expires unless an append comes; {@link Units#NONE} if it doesn't. Fails with not found if there is no such stream. */
+    default Future<Long> expiresInMs(StreamName name) {
+        return find(name) == null ? Future.failedFuture(Problem.noStream(name)) : Future.succeededFuture(Units.NONE);
+    }
+
+    /** Sets {@code expire_after}, counted from now. False if a condition doesn't hold. Fails with not found if there is no such stream. */
+    default Future<Boolean> expire(StreamName name, Expiry expiry) {
+        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams don't expire here"));
     }
 
     /**

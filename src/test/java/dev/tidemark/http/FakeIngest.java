@@ -11,6 +11,7 @@ import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.StreamInfo;
+import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,5 +114,10 @@ final class FakeIngest implements Ingest {
     @Override
     public Future<Void> create(StreamName name) {
         throw new UnsupportedOperationException("no route creates a stream without settings");
+    }
+
+    @Override
+    public Future<Boolean> expire(StreamName name, Expiry expiry) {
+        throw new UnsupportedOperationException("routes set lifetimes as settings");
     }
 }

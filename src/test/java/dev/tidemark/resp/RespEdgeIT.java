@@ -11,12 +11,15 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.FakeStream;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
+import dev.tidemark.resp.command.CommandOptions;
+import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -46,6 +49,9 @@ class RespEdgeIT {
     private final FixedStream stream = new FixedStream(events.id, Map.of());
 
     private volatile boolean hasOtherMembers;
+
+    /** Number of the next reads that meet a passing fault. */
+    private final AtomicInteger faults = new AtomicInteger();
 
     @AfterEach
     void close() throws Exception {
@@ -95,6 +101,9 @@ class RespEdgeIT {
             case "find" -> stream;
             case "list" -> List.of(stream);
             case "scan" -> {
+                if (faults.getAndDecrement() > 0) {
+                    yield Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "away"));
+                }
                 PositionRange range = (PositionRange) arguments[1];
                 Iterator<ReadPage> pages = (hasOtherMembers ? pagesOfMembers(range) : List.of(page(range))).iterator();
                 Reads.Scan scan = (eventsMax, bytesMax) -> Future.succeededFuture(pages.next());
@@ -111,7 +120,7 @@ class RespEdgeIT {
                 (proxy, method, arguments) -> answer(method.getName(), arguments)));
     }
 
-    private RespSocket connect(int entriesMax, boolean passesGaps) throws Exception {
+    private RespSocket connect(int entriesMax, CommandOptions.OnGap onGap) throws Exception {
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clock);
         int port = TestJvms.freePort();
@@ -126,9 +135,16 @@ class RespEdgeIT {
                         new ClientLimits(10, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
+                        new PortNotices(clock),
                         new VertxLoops(vertx),
                         clock),
-                new RespOptions("127.0.0.1", port, entriesMax, passesGaps, null, 20_000, 1_000));
+                new RespOptions(
+                        "127.0.0.1",
+                        port,
+                        new CommandOptions(entriesMax, onGap, CommandOptions.OnExpire.REFUSE),
+                        null,
+                        20_000,
+                        1_000));
         vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
         return new RespSocket(port);
     }
@@ -143,7 +159,7 @@ class RespEdgeIT {
 
     @Test
     void anAnswerEndsBeforeAGapAndTheNextReadIsToldWhereToGoOn() throws Exception {
-        try (RespSocket client = connect(100, false)) {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
             assertEquals(List.of(1, 2, 3), numbers(client.ask("XRANGE", "orders", "-", "+")));
             String gap = "-GAP 3 entries are missing behind " + id(3) + "; go on after " + id(6) + "\r\n";
             assertEquals(gap, client.ask("XRANGE", "orders", "(" + id(3), "+"));
@@ -162,7 +178,7 @@ class RespEdgeIT {
     @Test
     void theEventsOfOtherMembersWithinAGapComeBeforeItsError() throws Exception {
         hasOtherMembers = true;
-        try (RespSocket client = connect(100, false)) {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
             assertEquals(List.of(4, 5), numbers(client.ask("XRANGE", "orders", "(" + id(3), "+")));
             assertEquals(
                     "-GAP entries are missing behind " + id(5) + "; go on after " + id(6) + "\r\n",
@@ -173,17 +189,40 @@ class RespEdgeIT {
 
     @Test
     void gapsArePassedIfTheOperatorWantsThat() throws Exception {
-        try (RespSocket client = connect(100, true)) {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.CONTINUE)) {
             assertEquals(List.of(1, 2, 3, 7, 8, 9, 10), numbers(client.ask("XRANGE", "orders", "-", "+")));
         }
     }
 
     @Test
     void anAnswerWithoutCountIsWholeOrAnError() throws Exception {
-        try (RespSocket client = connect(6, true)) {
+        try (RespSocket client = connect(6, CommandOptions.OnGap.CONTINUE)) {
             assertTrue(client.ask("XRANGE", "orders", "-", "+")
                     .startsWith("-ERR there are more than 6 entries; use COUNT"));
             assertEquals(List.of(1, 2, 3, 7, 8, 9), numbers(client.ask("XRANGE", "orders", "-", id(9))));
+        }
+    }
+
+    @Test
+    void aGapThatIsReportedOnceIsPassedOnlyByTheSameRead() throws Exception {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ONCE)) {
+            for (String read : List.of("XREAD STREAMS orders " + id(3), "XREVRANGE orders (" + id(7) + " -")) {
+                assertTrue(client.line(read).startsWith("-GAP"));
+                assertEquals(
+                        read.startsWith("XREAD") ? List.of(7, 8, 9, 10) : List.of(3, 2, 1), numbers(client.line(read)));
+            }
+            assertEquals(List.of(1, 2, 3), numbers(client.line("XRANGE orders - +")));
+        }
+    }
+
+    @Test
+    void aPassingFaultIsAnErrorOnlyWithoutBlock() throws Exception {
+        try (RespSocket client = connect(100, CommandOptions.OnGap.ERROR)) {
+            faults.set(Integer.MAX_VALUE);
+            assertEquals("-TRYAGAIN away\r\n", client.line("XREAD STREAMS orders 0"));
+            assertEquals("*-1\r\n", client.line("XREAD BLOCK 20 STREAMS orders 0"));
+            faults.set(2);
+            assertEquals(List.of(1, 2, 3), numbers(client.line("XREAD BLOCK 0 STREAMS orders 0")));
         }
     }
 }

@@ -22,6 +22,8 @@ import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.read.Reads;
+import dev.tidemark.resp.command.CommandOptions;
+import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.Writing;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -50,6 +52,7 @@ class RespFaultsIT {
     private final FakeStream events = new FakeStream("orders", 1).withNumbers(3, 3);
     private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
     private RespSocket client;
+    private int port;
 
     private record Call(String method, List<Object> arguments, Promise<Object> result) {
         Take take() {
@@ -74,7 +77,7 @@ class RespFaultsIT {
     private void connect(long bytesPerSecond) throws Exception {
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clock);
-        int port = TestJvms.freePort();
+        port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 RespEdge.Parts.of(
                         vertx,
@@ -85,8 +88,15 @@ class RespFaultsIT {
                         AccessControl.open(vertx, clock),
                         new Connections(10, memory, memory),
                         new ClientLimits(10, bytesPerSecond, clock),
+                        new PortNotices(clock),
                         clock),
-                new RespOptions("127.0.0.1", port, 100, false, null, 20_000, 1_000));
+                new RespOptions(
+                        "127.0.0.1",
+                        port,
+                        new CommandOptions(100, CommandOptions.OnGap.ERROR, CommandOptions.OnExpire.REFUSE),
+                        null,
+                        20_000,
+                        15_000));
         vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
         client = new RespSocket(port);
     }
@@ -186,6 +196,22 @@ class RespFaultsIT {
         String reply = client.reply();
         assertTrue(reply.contains("(limits.bytes_per_second)"));
         assertEquals(List.of(id(0), id(1)), ids(reply));
+    }
+
+    @Test
+    void aPortThatStopsTellsNewClientsToComeAgain() throws Exception {
+        client.sendLines("XADD a * n 1");
+        Call store = next("store");
+        try (RespSocket idle = new RespSocket(port)) {
+            assertEquals("+PONG\r\n", idle.ask("PING"));
+            var unused = vertx.undeploy(vertx.deploymentIDs().iterator().next());
+            assertTrue(idle.isClosedByServer());
+        }
+        try (RespSocket late = new RespSocket(port)) {
+            assertEquals("-TRYAGAIN the server is stopping; connect again\r\n", late.reply());
+        }
+        store.result.complete(List.of(FakeStream.position(0)));
+        assertEquals(List.of(id(0)), ids(client.reply()));
     }
 
     // ---- XREADGROUP

@@ -215,7 +215,7 @@ final class LifeSimulation {
         LifeProcess at = process;
         List<NewEvent> events = finishes && old == null ? List.of(data, Finish.event("done")) : List.of(data);
         at.ingest
-                .store(new ReadyEvents(name, AppendRequest.WHOLE, events, "c", true))
+                .store(new ReadyEvents(name, AppendRequest.WHOLE, events, "c", true, null))
                 .onComplete(answer -> {
                     append.answered = at.alive;
                     append.acknowledged = at.alive && answer.succeeded();

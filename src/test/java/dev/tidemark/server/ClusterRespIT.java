@@ -90,6 +90,7 @@ class ClusterRespIT {
         settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
         settings.put("TIDEMARK_RESP_PORT", PORTS.get(PORTS.size() - 1).toString());
         settings.put("TIDEMARK_RESP_WRITE", "true");
+        settings.put("TIDEMARK_RESP_EXPIRE", "apply");
         settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
         settings.put("TIDEMARK_REDIS_REPLICAS", "0");
         settings.put(
@@ -247,6 +248,25 @@ class ClusterRespIT {
                             .distinct()
                             .count();
                     assertTrue(!stream.equals("spread") || members == 2, added::toString);
+                }
+            }
+        }
+    }
+
+    @Test
+    @Order(4)
+    void eachNodeTakesTheNewerCommandsForEveryStream() throws Exception {
+        for (int port : PORTS) {
+            try (RespSocket client = new RespSocket(port)) {
+                for (String stream : STREAMS) {
+                    NewerRedisCommands commands = new NewerRedisCommands(client, stream);
+                    commands.checkIdempotence();
+                    commands.checkClaimsAndReleases();
+                    if (stream.equals("spread")) {
+                        commands.expect("EXPIRE K 5", "-ERR expire_after isn't possible in a spread stream.*");
+                    } else {
+                        commands.checkExpiries();
+                    }
                 }
             }
         }

@@ -26,6 +26,8 @@ final class RandomReads {
                 words.addAll(List.of("COUNT", count(random)));
             }
             words.addAll(List.of("STREAMS", key, stream, id(random, ids), id(random, ids)));
+            // The Redis of the comparison may be too old for + here.
+            words.replaceAll(word -> word.equals("+") ? "-" : word);
         }
         if (random.nextInt(30) == 0) {
             words.remove(1 + random.nextInt(words.size() - 1));

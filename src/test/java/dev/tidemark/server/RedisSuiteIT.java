@@ -13,6 +13,8 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.ServerKeyspace;
+import dev.tidemark.resp.command.CommandOptions;
+import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -88,9 +90,16 @@ class RedisSuiteIT {
                         new ClientLimits(100, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
+                        new PortNotices(clock),
                         new VertxLoops(vertx),
                         clock),
-                new RespOptions("127.0.0.1", port, 100_000, true, null, 20_000, 1_000));
+                new RespOptions(
+                        "127.0.0.1",
+                        port,
+                        new CommandOptions(100_000, CommandOptions.OnGap.CONTINUE, CommandOptions.OnExpire.REFUSE),
+                        null,
+                        20_000,
+                        1_000));
         String unused = await(vertx.deployVerticle(edge));
         return port;
     }

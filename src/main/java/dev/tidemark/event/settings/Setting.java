@@ -40,7 +40,7 @@ public enum Setting {
     /** Greatest number of stripes. A cursor among provisional events names a place in each stripe, and must fit a request line. */
     public static final long STRIPES_MAX = 64;
 
-    private static final long CENTURY_MS = 36_525L * 86_400_000L;
+    public static final long CENTURY_MS = 36_525L * 86_400_000L;
 
     private final String key;
     private final Form form;

@@ -22,11 +22,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XADD key [NOMKSTREAM] [MAXLEN …] id field value …}, for all requests of a pipeline or a transaction. Those with {@code *} are one
- * append. An id of the client's own is an import, and goes alone.
+ * append. An id of the client's own is an import, and goes alone. So does an entry with {@code IDMP}.
  */
 final class AddCommand {
     /** Most tries of {@code ms-*}, between which other clients may take the next id. */
@@ -81,14 +82,19 @@ final class AddCommand {
             throw transaction.refuse("a transaction may have " + before.size()
                     + " XADDs (limits.batch_events); send fewer, or a pipeline without MULTI");
         }
-        if (hasOwnId(request)) {
+        if (!before.isEmpty()
+                && (has(request, AddOptions::once) || (before.size() == 1 && has(before.get(0), AddOptions::once)))) {
+            throw transaction.refuse(
+                    "an XADD with IDMP must be the only XADD of its transaction; use a pipeline without MULTI");
+        }
+        if (has(request, AddOptions::id)) {
             throw transaction.refuse("an XADD with an id of its own can't be in a transaction; send it without MULTI");
         }
     }
 
-    private static boolean hasOwnId(Request request) {
+    private static boolean has(Request request, Function<AddOptions, @Nullable Object> option) {
         try {
-            return AddOptions.parse(request, true).id() != null;
+            return option.apply(AddOptions.parse(request, true)) != null;
         } catch (ErrorReply toldByExec) {
             return false;
         }
@@ -122,7 +128,7 @@ final class AddCommand {
             if (!addition.isOpen()) {
                 continue;
             }
-            if (!batch.isEmpty() && (addition.hasOwnId() || batch.get(0).hasOwnId())) {
+            if (!batch.isEmpty() && (addition.goesAlone() || batch.get(0).goesAlone())) {
                 break;
             }
             batch.add(addition);
@@ -168,7 +174,8 @@ final class AddCommand {
         batch.forEach(addition -> events.add(addition.event()));
         boolean creates = batch.get(0).creates();
         return writing.writes()
-                .store(new ReadyEvents(name, AppendRequest.WHOLE, events, answer.client.connection(), creates))
+                .store(new ReadyEvents(
+                        name, AppendRequest.WHOLE, events, answer.client.connection(), creates, first.key()))
                 .compose(
                         ids -> {
                             for (int i = 0; i < batch.size(); i++) {

@@ -12,13 +12,22 @@ import org.jspecify.annotations.Nullable;
  * @param idAt place of the id among the words; the number of words if there is none
  * @param id null for {@code *}
  * @param choosesSeq true for {@code ms-*}
+ * @param empties true for {@code MAXLEN 0}
+ * @param once null without {@code IDMP} and {@code IDMPAUTO}
  */
-record AddOptions(boolean creates, int idAt, @Nullable EntryId id, boolean choosesSeq) {
+record AddOptions(
+        boolean creates,
+        int idAt,
+        @Nullable EntryId id,
+        boolean choosesSeq,
+        boolean empties,
+        @Nullable Idempotence once) {
 
     /** @param adds false for {@code XTRIM} */
     static AddOptions parse(Request request, boolean adds) {
         Trim trim = new Trim();
         boolean creates = true;
+        Idempotence once = null;
         int i = 2;
         while (i < request.count()) {
             int behind = trim.take(request, i);
@@ -29,13 +38,22 @@ record AddOptions(boolean creates, int idAt, @Nullable EntryId id, boolean choos
             } else if (request.is(i, "nomkstream")) {
                 creates = false;
                 i++;
+            } else if (Idempotence.isAt(request, i)) {
+                if (once != null) {
+                    throw ErrorReply.error("syntax error, IDMP/IDMPAUTO specified multiple times");
+                }
+                once = Idempotence.at(request, i);
+                i += once.words().size() + 1;
             } else {
                 break;
             }
         }
         AddOptions options = i == request.count() || request.is(i, "*")
-                ? new AddOptions(creates, i, null, false)
+                ? new AddOptions(creates, i, null, false, trim.empties, once)
                 : withId(creates, i, request.word(i));
+        if (once != null && options.id != null) {
+            throw ErrorReply.error("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
+        }
         trim.check(adds);
         return options;
     }
@@ -47,17 +65,23 @@ record AddOptions(boolean creates, int idAt, @Nullable EntryId id, boolean choos
         if (choosesSeq) {
             id[last] = '0';
         }
-        return new AddOptions(creates, at, EntryId.exact(id), choosesSeq);
+        return new AddOptions(creates, at, EntryId.exact(id), choosesSeq, false, null);
     }
 
     private static final class Trim {
         private boolean hasStrategy;
         private boolean isRough;
+        private boolean hasPolicy;
+        private boolean empties;
         /** Negative if there is none. */
         private long limit = -1;
 
         /** Takes the option at a place, if it is one for trimming. Gives the place behind what was taken. */
         int take(Request request, int at) {
+            if (!hasPolicy && (request.is(at, "keepref") || request.is(at, "delref") || request.is(at, "acked"))) {
+                hasPolicy = true;
+                return at + 1;
+            }
             int more = request.count() - at - 1;
             if (more > 0 && request.is(at, "limit")) {
                 limit = notNegative(request.number(at + 1), "LIMIT");
@@ -74,6 +98,7 @@ record AddOptions(boolean creates, int idAt, @Nullable EntryId id, boolean choos
             isRough = more > 1 && request.is(at + 1, "~");
             int value = isRough || (more > 1 && request.is(at + 1, "=")) ? at + 2 : at + 1;
             var unused = byLength ? notNegative(request.number(value), "MAXLEN") : EntryId.exact(request.word(value));
+            empties = byLength && request.is(value, "0");
             return value + 1;
         }
 

@@ -19,6 +19,7 @@ final class Addition implements Consumer<ReplyWriter> {
 
     private boolean creates;
     private boolean choosesSeq;
+    private @Nullable String key;
     private @Nullable Position id;
     private @Nullable ErrorReply error;
 
@@ -32,7 +33,9 @@ final class Addition implements Consumer<ReplyWriter> {
             }
             creates = options.creates();
             choosesSeq = options.choosesSeq();
-            event = event(request.words().subList(options.idAt() + 1, request.count()), ownId(options), limits);
+            List<byte[]> fields = request.words().subList(options.idAt() + 1, request.count());
+            event = event(fields, ownId(options), limits);
+            key = options.once() == null ? null : options.once().key(fields);
         } catch (ErrorReply wrong) {
             error = wrong;
         }
@@ -83,6 +86,17 @@ final class Addition implements Consumer<ReplyWriter> {
     /** False for {@code NOMKSTREAM}. */
     boolean creates() {
         return creates;
+    }
+
+    /** The idempotency key; null if there is none. */
+    @Nullable
+    String key() {
+        return key;
+    }
+
+    /** True if the entry can't share an append with others. */
+    boolean goesAlone() {
+        return key != null || hasOwnId();
     }
 
     boolean hasOwnId() {

@@ -36,7 +36,7 @@ final class ClientCommands {
 
     static void select(Answer answer) {
         if (answer.request.number(1) != 0) {
-            throw ErrorReply.error("DB index is out of range");
+            throw ErrorReply.error("DB index is out of range: Tidemark has only database 0");
         }
         answer.out.word("OK");
     }

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param reads reads streams
  * @param keyspace finds and follows streams
  * @param writing null for a port that only reads
- * @param entriesMax most entries of an answer to a read without COUNT
- * @param passesGaps true to pass gaps silently, as Redis does
  * @param tails wakes reads that wait for events
  * @param cursors the places of clients that list streams
  * @param blocked number of clients of all edges that wait for events
@@ -31,8 +29,8 @@ public record CommandPorts(
         Reads reads,
         Keyspace keyspace,
         @Nullable Writing writing,
-        int entriesMax,
-        boolean passesGaps,
+        CommandOptions options,
+        PortNotices notices,
         TailWatch tails,
         ScanCursors cursors,
         AtomicInteger blocked,
@@ -74,6 +72,11 @@ public record CommandPorts(
     }
 
     EntryRange.Rules rules() {
-        return new EntryRange.Rules(reads, entriesMax, passesGaps);
+        return new EntryRange.Rules(reads, options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
+    }
+
+    /** The rules for a reply that is only about the entries that are there. */
+    EntryRange.Rules passingGaps() {
+        return new EntryRange.Rules(reads, options.entriesMax(), true);
     }
 }

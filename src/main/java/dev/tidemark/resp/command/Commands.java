@@ -32,13 +32,16 @@ public final class Commands {
 
     private final Map<String, Command> table = new TreeMap<>();
     private final @Nullable Writing writing;
+    private final CommandOptions options;
 
     public Commands(CommandPorts ports) {
         writing = ports.writing();
+        options = ports.options();
         GroupViews views = null;
         if (writing != null) {
-            views = new GroupViews(writing.groups(), ports.clock());
+            views = new GroupViews(writing.groups(), ports.reads(), ports.clock());
             WriteCommands.of(ports, writing, views).forEach(this::add);
+            new ExpireCommands(ports, writing.writes()).all().forEach(this::add);
         }
         connectionCommands();
         keyCommands(new KeyCommands(ports));
@@ -74,8 +77,20 @@ public final class Commands {
         String group = "generic";
         add(Command.of("type", 2, group, "Tells the type of a key.", Keys.ONE, keys::type));
         add(Command.of("exists", -2, group, "Counts the keys that exist.", Keys.ALL, keys::exists));
-        add(Command.of("ttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, keys::timeToLive));
-        add(Command.of("pttl", 2, group, "Returns -1: streams don't expire.", Keys.ONE, keys::timeToLive));
+        add(Command.of(
+                "ttl",
+                2,
+                group,
+                "Returns the seconds until a stream expires.",
+                Keys.ONE,
+                answer -> keys.timeToLive(answer, 1_000)));
+        add(Command.of(
+                "pttl",
+                2,
+                group,
+                "Returns the milliseconds until a stream expires.",
+                Keys.ONE,
+                answer -> keys.timeToLive(answer, 1)));
         add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, keys::scan));
         add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, keys::keys));
         String server = "server";
@@ -175,7 +190,7 @@ public final class Commands {
     private void queue(Request request, Transaction open, Answer answer) {
         try {
             if (writing != null) {
-                WriteCommands.checkQueued(request, open, writing.limits());
+                WriteCommands.checkQueued(request, open, writing.limits(), options);
             }
             open.add(request);
             answer.out.word("QUEUED");
@@ -187,6 +202,7 @@ public final class Commands {
     private Command find(Request request) {
         Command command = table.get(request.name(0));
         if (command == null) {
+            MissingCommands.refuseScript(request.name(0));
             throw ErrorReply.error("unknown command '" + cut(request.text(0)) + "', with args beginning with: "
                     + arguments(request)
                     + "(" + MissingCommands.advice(request.name(0), writing != null) + ")");

@@ -82,7 +82,7 @@ final class EntryRange {
 
     // ---- counting
 
-    /** Counts the entries; a stream that doesn't exist has none. Fails with an {@link ErrorReply} if there can't be an answer that is whole. */
+    /** Counts the entries; a stream that doesn't exist has none. Fails if there can't be an answer that is whole. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
         answer.on(rules.reads.scan(name, range), counted, scan -> count(scan, counted));
@@ -98,7 +98,7 @@ final class EntryRange {
             boolean ends = page.end() || Slice.count(events) < Slice.count(page.events());
             take(events);
             if (ends && page.complete() && gap != null && count == 0) {
-                throw refusal(gap);
+                throw new GapErrors.AtGap(name, range, gap);
             }
             if (count > rules.entriesMax && range.limit() == Long.MAX_VALUE) {
                 throw ErrorReply.error("there are more than " + rules.entriesMax
@@ -146,6 +146,9 @@ final class EntryRange {
      */
     private List<Slice> upToGap(ReadPage page) {
         for (Gap next : rules.passesGaps ? List.<Gap>of() : page.gaps()) {
+            if (answer.client.gaps.has(name, range, next)) {
+                continue;
+            }
             if (gap == null
                     || (range.descending()
                             ? next.from().isAfter(gap.from())
@@ -157,19 +160,6 @@ final class EntryRange {
             return page.events();
         }
         return range.descending() ? Slice.after(page.events(), gap.from()) : Slice.through(page.events(), gap.to());
-    }
-
-    private ErrorReply refusal(Gap at) {
-        return new ErrorReply(
-                range.descending()
-                        ? "GAP " + missing(at) + " up to " + at.to() + "; go on at " + at.from()
-                        : "GAP " + missing(at) + " behind " + at.from() + "; go on after " + at.to());
-    }
-
-    private static String missing(Gap gap) {
-        return gap.events() == 0
-                ? "entries are missing"
-                : gap.events() == 1 ? "1 entry is missing" : gap.events() + " entries are missing";
     }
 
     // ---- writing

@@ -77,8 +77,13 @@ final class EventFields {
 
     /** Writes an event as an entry of a Redis stream. */
     static void write(Chunk chunk, int i, ReplyWriter out) {
+        writeParts(chunk, i, out.array(2));
+    }
+
+    /** Writes an entry's id and its fields, without an array around the two. */
+    static void writeParts(Chunk chunk, int i, ReplyWriter out) {
         List<byte[]> fields = of(chunk, i);
-        out.array(2).id(chunk.position(i)).array(fields.size());
+        out.id(chunk.position(i)).array(fields.size());
         fields.forEach(out::bytes);
     }
 }

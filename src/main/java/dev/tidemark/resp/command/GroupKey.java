@@ -6,11 +6,11 @@ import dev.tidemark.group.Claim;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Take;
-import dev.tidemark.group.Taken;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +29,9 @@ final class GroupKey {
     private final Reader reader;
     /** The place in the consumer's pending entries behind which it reads; null for new entries. */
     private final @Nullable Position after;
+
+    /** Null unless the read claims idle entries before it takes new ones. */
+    private final @Nullable IdleEntries idle;
 
     private final long ticket = newTicket();
     private final long watchTicket = newTicket();
@@ -50,8 +53,9 @@ final class GroupKey {
      * The consumer, and its wishes for all keys.
      *
      * @param max most entries of each key
+     * @param claimMs see {@link ReadOptions#claimMs}
      */
-    record Reader(String consumer, int max, Take.Mode mode) {}
+    record Reader(String consumer, int max, Take.Mode mode, long claimMs) {}
 
     GroupKey(byte[] name, NamedGroup group, Groups groups, Reader reader, @Nullable Position after) {
         this.name = name;
@@ -59,6 +63,7 @@ final class GroupKey {
         this.groups = groups;
         this.reader = reader;
         this.after = after;
+        idle = after == null && reader.claimMs >= 0 ? new IdleEntries(groups, reader) : null;
     }
 
     private static long newTicket() {
@@ -81,24 +86,36 @@ final class GroupKey {
 
     /** Gets entries. Gives true if there were none, and the next look may find some at once. */
     Future<Boolean> look(long bytesMax, long waitMs) {
-        return after == null ? take(bytesMax, waitMs) : readPending(after, bytesMax);
+        if (idle != null) {
+            return claimAndTake(idle, bytesMax, waitMs);
+        }
+        return after == null ? take(reader.max, bytesMax, waitMs) : readPending(after, bytesMax);
     }
 
-    private Future<Boolean> take(long bytesMax, long waitMs) {
+    private Future<Boolean> claimAndTake(IdleEntries entries, long bytesMax, long waitMs) {
+        return group.call(named -> entries.claim(named, bytesMax)).compose(claimed -> {
+            if (isLeft) {
+                return Future.succeededFuture(false);
+            }
+            if (claimed.isEmpty()) {
+                return take(reader.max, bytesMax, entries.waitMs(waitMs));
+            }
+            events = claimed;
+            if (claimed.size() == reader.max || bytes() >= bytesMax) {
+                withdraw();
+                return Future.succeededFuture(false);
+            }
+            return take(reader.max - claimed.size(), bytesMax - bytes(), 0).onFailure(failure -> withdraw());
+        });
+    }
+
+    private Future<Boolean> take(int max, long bytesMax, long waitMs) {
         return group.call(named -> {
                     id = named;
                     mayHold = true;
                     return groups.take(
                             named,
-                            new Take(
-                                    reader.consumer,
-                                    reader.max,
-                                    bytesMax,
-                                    waitMs,
-                                    List.of(),
-                                    reader.mode,
-                                    ticket,
-                                    true));
+                            new Take(reader.consumer, max, bytesMax, waitMs, List.of(), reader.mode, ticket, true));
                 })
                 .map(taken -> {
                     mayHold = !taken.events().isEmpty();
@@ -108,7 +125,13 @@ final class GroupKey {
                     } else if (mayHold) {
                         // The token may have lost its right while the take waited.
                         var unused = group.permitted();
-                        events = taken.events();
+                        events = events == null
+                                ? taken.events()
+                                : Stream.concat(events.stream(), taken.events().stream())
+                                        .toList();
+                        if (idle != null) {
+                            idle.add(taken);
+                        }
                     }
                     return events == null && taken.more();
                 });
@@ -134,16 +157,25 @@ final class GroupKey {
         });
     }
 
-    /** Waits without taking anything. Gives true if there is something to take. */
+    /** Waits without taking anything. Gives true if there may be something to take. */
     Future<Boolean> watch(long waitMs) {
         isWatching = true;
         return group.call(named -> {
                     id = named;
                     return groups.take(
-                            named, new Take(reader.consumer, 0, 1, waitMs, List.of(), reader.mode, watchTicket, true));
+                            named,
+                            new Take(
+                                    reader.consumer,
+                                    0,
+                                    1,
+                                    idle == null ? waitMs : idle.waitMs(waitMs),
+                                    List.of(),
+                                    reader.mode,
+                                    watchTicket,
+                                    true));
                 })
                 .andThen(ended -> isWatching = false)
-                .map(Taken::more);
+                .map(taken -> taken.more() || idle != null);
     }
 
     /** Ends the calls under way. Events that the client won't get are due for the next take. */
@@ -183,6 +215,6 @@ final class GroupKey {
                     .add(out -> out.array(2).id(missing).noArray());
             from = to;
         }
-        reply.entries(rest.subList(from, rest.size()));
+        reply.entries(rest.subList(from, rest.size()), idle == null ? EventFields::write : idle::write);
     }
 }

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS key … id …}: takes entries for {@code >}, and gives the
+ * {@code XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key … id …}: takes entries for {@code >}, and gives the
  * consumer's pending ones for an id.
  *
  * <p>A read with one key waits in its take, and so has its turn among the group's consumers. A read with several keys watches them all, and
@@ -66,7 +66,10 @@ final class GroupReadCommand {
         GroupReadCommand read = new GroupReadCommand(answer, ports, writing);
         answer.whenGone = () -> read.end(false);
         read.begin(writing.groups());
-        return read.done.future().andThen(ended -> read.end(false));
+        return read.done
+                .future()
+                .andThen(ended -> read.end(false))
+                .recover(failure -> GapErrors.ofGroup(answer, ports, failure));
     }
 
     // ---- the request
@@ -76,7 +79,8 @@ final class GroupReadCommand {
         GroupKey.Reader reader = new GroupKey.Reader(
                 GroupCommands.consumer(request, options.groupAt() + 1),
                 (int) Math.min(options.count() == 0 ? COUNT_DEFAULT : options.count(), GroupLimits.EVENTS_MAX),
-                options.noAck() ? Take.Mode.NO_ACK : Take.Mode.PLAIN);
+                options.noAck() ? Take.Mode.NO_ACK : Take.Mode.PLAIN,
+                options.claimMs());
         ErrorReply wrong = null;
         for (int i = 0; wrong == null && i < options.keys().size(); i++) {
             byte[] name = options.keys().get(i);
@@ -296,9 +300,7 @@ final class GroupReadCommand {
     }
 
     private Throwable error(GroupKey key, Throwable failure) {
-        if (failure instanceof Problem problem && problem.kind() == Problem.Kind.EXPIRED) {
-            return new ErrorReply("GAP " + problem.detail());
-        }
+
         if (!Problem.isNotFound(failure)) {
             return failure;
         }

@@ -8,6 +8,8 @@ import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.PendingPage;
 import dev.tidemark.group.PendingQuery;
+import dev.tidemark.group.Release;
+import dev.tidemark.read.Reads;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -28,9 +30,11 @@ final class GroupViews {
             new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, GroupLimits.KEPT_MAX);
 
     private final Groups groups;
+    private final Reads reads;
     private final Clock clock;
 
-    GroupViews(Groups groups, Clock clock) {
+    GroupViews(Groups groups, Reads reads, Clock clock) {
+        this.reads = reads;
         this.groups = groups;
         this.clock = clock;
     }
@@ -52,7 +56,7 @@ final class GroupViews {
                                 (event, out) -> out.array(4)
                                         .id(event.id())
                                         .text(event.consumer())
-                                        .number(event.idleMs())
+                                        .number(event.consumer().equals(Release.NOBODY) ? -1 : event.idleMs())
                                         .number(event.deliveries()))
                         .write());
     }
@@ -102,21 +106,25 @@ final class GroupViews {
     }
 
     /** {@code XINFO GROUPS key}. */
-    static Future<Void> groups(Answer answer, List<GroupInfo> all) {
+    static Future<Void> groups(Answer answer, Reads reads, List<GroupInfo> all) {
+        return answer.then(GroupLag.ofAll(answer, reads, all), lags -> groups(answer, all, lags.iterator()));
+    }
+
+    private static Future<Void> groups(Answer answer, List<GroupInfo> all, Iterator<GroupLag> lags) {
         return new LongReply(answer)
                 .array(all, (group, out) -> {
                     out.map(6).text("name").text(group.id().name());
                     out.text("consumers").number(group.consumerCount());
                     out.text("pending").number(group.pending());
-                    place(group, out);
+                    place(group, lags.next(), out);
                 })
                 .write();
     }
 
-    private static void place(GroupInfo group, ReplyWriter out) {
+    private static void place(GroupInfo group, GroupLag lag, ReplyWriter out) {
         out.text("last-delivered-id").id(group.position());
-        out.text("entries-read").numberOrNone(group.read());
-        out.text("lag").numberOrNone(group.behind());
+        out.text("entries-read").numberOrNone(lag.read());
+        out.text("lag").numberOrNone(lag.lag());
     }
 
     /** {@code XINFO CONSUMERS key group}. */
@@ -156,14 +164,16 @@ final class GroupViews {
                 group -> answer.then(
                         CommandPorts.orIfAbsent(
                                 groups.pending(group.id(), ALL).map(PendingPage::events), List.<PendingPage.Event>of()),
-                        events -> full(new LongReply(answer), group, events, count)
-                                .write()));
+                        events -> answer.then(
+                                GroupLag.of(reads, group),
+                                lag -> full(new LongReply(answer), group, lag, events, count)
+                                        .write())));
         answer.on(written, done, one -> answer.later(done, () -> full(answer, rest, count, done)));
     }
 
-    private LongReply full(LongReply reply, GroupInfo group, List<PendingPage.Event> events, long count) {
+    private LongReply full(LongReply reply, GroupInfo group, GroupLag lag, List<PendingPage.Event> events, long count) {
         reply.add(out -> {
-            place(group, out.map(7).text("name").text(group.id().name()));
+            place(group, lag, out.map(7).text("name").text(group.id().name()));
             out.text("pel-count").number(events.size()).text("pending");
         });
         reply.array(

@@ -1,6 +1,7 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
@@ -14,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The commands with which clients look around: a stream is a key of type stream that never expires. */
+/** The commands with which clients look around: a stream is a key of type stream. */
 final class KeyCommands {
     /** Version of Redis whose answers are given here. */
     static final String REDIS_VERSION = "7.0.15";
@@ -59,8 +60,15 @@ final class KeyCommands {
     }
 
     /** {@code TTL} and {@code PTTL}: -1 for a key that never expires, -2 for none. */
-    Future<Void> timeToLive(Answer answer) {
-        return answer.with(ports.exists(answer, 1), exists -> answer.out.number(exists ? -1 : -2));
+    Future<Void> timeToLive(Answer answer, long unitMs) {
+        StreamName name = answer.client.stream(answer.request.word(1));
+        Future<Long> left = name == null
+                ? Future.succeededFuture(-2L)
+                : ports.keyspace()
+                        .names()
+                        .expiresInMs(name)
+                        .map(ms -> ms == Units.NONE ? -1 : (ms + unitMs / 2) / unitMs);
+        return answer.with(CommandPorts.orIfAbsent(left, -2L), answer.out::number);
     }
 
     /** {@code MEMORY USAGE key [SAMPLES n]}: bytes of live log and archive. */

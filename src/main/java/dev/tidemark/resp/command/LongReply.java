@@ -1,6 +1,7 @@
 package dev.tidemark.resp.command;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -24,6 +25,11 @@ final class LongReply {
     private long bytes;
 
     private record Part(int items, IntConsumer write) {}
+
+    /** Writes one event. */
+    interface EntryForm {
+        void write(Chunk chunk, int i, ReplyWriter out);
+    }
 
     LongReply(Answer answer) {
         this.answer = answer;
@@ -52,9 +58,14 @@ final class LongReply {
     /** Adds events as entries, without the beginning of their array. */
     @CanIgnoreReturnValue
     LongReply entries(List<Slice> events) {
+        return entries(events, EventFields::write);
+    }
+
+    @CanIgnoreReturnValue
+    LongReply entries(List<Slice> events, EntryForm form) {
         bytes += Slice.jsonBytes(events);
         for (Slice slice : events) {
-            parts.add(new Part(slice.count(), i -> EventFields.write(slice.chunk(), slice.from() + i, answer.out)));
+            parts.add(new Part(slice.count(), i -> form.write(slice.chunk(), slice.from() + i, answer.out)));
         }
         return this;
     }

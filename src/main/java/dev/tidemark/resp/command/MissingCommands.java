@@ -1,5 +1,6 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.resp.protocol.ErrorReply;
 import java.util.Set;
 
 /** Says what to use instead of a command of Redis that Tidemark doesn't have. */
@@ -8,13 +9,14 @@ final class MissingCommands {
 
     static final String NO_GROUPS = "this port has no consumer groups; read with XREAD, or " + SETTING;
 
-    private static final Set<String> GROUPS = words("xreadgroup xgroup xack xpending xclaim xautoclaim");
+    private static final Set<String> GROUPS = words("xreadgroup xgroup xack xpending xclaim xautoclaim xnack");
     private static final Set<String> WRITES = words("xadd xtrim del unlink");
     private static final Set<String> ERASURES = words("xdel xdelex xackdel");
     private static final Set<String> EXPIRIES = words("expire pexpire expireat pexpireat persist");
     private static final Set<String> FLUSHES = words("flushdb flushall");
-    private static final Set<String> OTHER_TYPES = words(
-            "set setex setnx mset append incr incrby decr decrby hset hmset hdel lpush rpush sadd zadd eval evalsha");
+    private static final Set<String> OTHER_TYPES =
+            words("set setex setnx mset append incr incrby decr decrby hset hmset hdel lpush rpush sadd zadd");
+    private static final Set<String> SCRIPTS = words("eval evalsha eval_ro evalsha_ro fcall fcall_ro");
     private static final Set<String> PUBLICATIONS = words("publish spublish");
     private static final Set<String> SUBSCRIPTIONS = words("subscribe psubscribe ssubscribe");
     private static final Set<String> WATCHES = words("watch unwatch");
@@ -45,7 +47,8 @@ final class MissingCommands {
         }
         if (EXPIRIES.contains(command)) {
             return "that would delete history, and Tidemark frees a stream's memory by itself; the setting"
-                    + " archive_max_age limits the history, and expire_after deletes a whole stream";
+                    + " archive_max_age limits the history, and expire_after deletes a whole stream. With resp.write,"
+                    + " resp.expire lets EXPIRE, PEXPIRE and PERSIST set that, or be ignored";
         }
         if (FLUSHES.contains(command)) {
             return "Tidemark never deletes all streams at once; use 'tidemark streams delete' for each";
@@ -64,5 +67,12 @@ final class MissingCommands {
             return "Tidemark watches no keys; use MULTI and EXEC without WATCH";
         }
         return "each key of Tidemark is a stream, read with XRANGE or XREAD; COMMAND DOCS lists all commands";
+    }
+
+    /** Refuses a script without the words "unknown command". Redisson takes these for the lack of one form, and tries another without end. */
+    static void refuseScript(String command) {
+        if (SCRIPTS.contains(command)) {
+            throw ErrorReply.error("Tidemark runs no scripts; keep a Redis for them, on a second connection");
+        }
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XREAD [COUNT n] [BLOCK ms] STREAMS key … id …}: the entries of some streams behind the ids that the client has. With BLOCK, a read
- * without entries waits until one of the streams has some.
+ * without entries waits until one of the streams has some. A passing fault is no error then, because some libraries end for good at the first one.
  */
 final class ReadCommand {
     /** Most entries of each stream that a read without COUNT gets after it has waited, as in Redis. */
@@ -26,10 +26,11 @@ final class ReadCommand {
 
     private final Answer answer;
     private final CommandPorts ports;
+    private final long beganNs;
     private final Promise<Void> done = Promise.promise();
 
     private final List<Key> keys = new ArrayList<>();
-    /** Most entries of each stream; 0 for all. */
+    /** Most entries of each stream; 0 if the client names no number. */
     private long count;
     /** Longest wait; 0 for ever, negative for none. */
     private long blockMs = -1;
@@ -40,8 +41,8 @@ final class ReadCommand {
     /** True if there may be more than the look under way has seen. */
     private boolean isWoken;
 
-    /** The reason why the last look of a read that waits has failed; null if it hasn't. */
-    private @Nullable Throwable away;
+    /** True if the last look has met a passing fault. */
+    private boolean isAway;
 
     private @Nullable Runnable unblock;
     private @Nullable Runnable timeout;
@@ -50,7 +51,10 @@ final class ReadCommand {
     /** A stream that is read. */
     private static final class Key {
         private final byte[] name;
-        /** The place of the client; null for the end of the stream as it is when the read begins. */
+        /** True for {@code +}: only the last entry. */
+        private final boolean wantsLast;
+
+        /** The place of the client; null for {@code $} until the end of the stream is known. */
         private @Nullable Position after;
 
         /** False if the stream had nothing at the last look, and hasn't advanced since. */
@@ -58,13 +62,10 @@ final class ReadCommand {
 
         private @Nullable Runnable unfollow;
 
-        Key(byte[] name, @Nullable Position after) {
+        Key(byte[] name, byte[] id) {
             this.name = name;
-            this.after = after;
-        }
-
-        Position after() {
-            return after == null ? Position.ZERO : after;
+            wantsLast = Arrays.equals(id, new byte[] {'+'});
+            after = wantsLast ? Position.ZERO : after(id);
         }
 
         void unfollow() {
@@ -78,13 +79,17 @@ final class ReadCommand {
     private ReadCommand(Answer answer, CommandPorts ports) {
         this.answer = answer;
         this.ports = ports;
+        beganNs = ports.clock().monotonicNs();
     }
 
     static Future<Void> run(Answer answer, CommandPorts ports) {
         ReadCommand read = new ReadCommand(answer, ports);
         read.parse(answer.request);
-        read.begin(0);
-        return read.done.future().andThen(ended -> read.stopWaiting());
+        read.look();
+        return read.done
+                .future()
+                .andThen(ended -> read.stopWaiting())
+                .recover(failure -> GapErrors.ofRange(answer, ports, failure));
     }
 
     // ---- the request
@@ -92,9 +97,9 @@ final class ReadCommand {
     private void parse(Request request) {
         ReadOptions options = ReadOptions.parse(request, false);
         count = options.count();
-        blockMs = options.blockMs();
+        blockMs = answer.mayBlock() ? options.blockMs() : -1;
         for (int i = 0; i < options.keys().size(); i++) {
-            keys.add(new Key(options.keys().get(i), after(options.ids().get(i))));
+            keys.add(new Key(options.keys().get(i), options.ids().get(i)));
         }
     }
 
@@ -109,29 +114,12 @@ final class ReadCommand {
         return EntryId.exact(id).position();
     }
 
-    /** Looks up the ends of the streams that the client wants to read from their end, then reads. */
-    private void begin(int from) {
-        for (int i = from; i < keys.size(); i++) {
-            Key key = keys.get(i);
-            StreamName name = key.after == null ? answer.client.stream(key.name) : null;
-            if (name != null) {
-                int next = i + 1;
-                answer.on(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), done, end -> {
-                    key.after = end;
-                    next(next, () -> begin(next));
-                });
-                return;
-            }
-        }
-        look();
-    }
-
     // ---- reading
 
     private void look() {
         isLooking = true;
         isWoken = false;
-        away = null;
+        isAway = false;
         look(0, new EntryRange.Kept(), new ArrayList<>(), new ArrayList<>());
     }
 
@@ -142,11 +130,24 @@ final class ReadCommand {
             StreamName name = answer.client.stream(key.name);
             boolean isDue = key.isDue;
             key.isDue = false;
-            if (name != null && isDue && ports.keyspace().mayHaveMore(name, key.after())) {
-                int next = i + 1;
-                PositionRange range = new PositionRange(key.after(), Position.MAX, limit(), false);
-                EntryRange behind = new EntryRange(answer, ports.rules(), kept, name, range);
-                answer.on(hasEntries(key, behind), done, has -> {
+            if (name == null || !isDue) {
+                continue;
+            }
+            int next = i + 1;
+            Position after = key.after;
+            if (after == null) {
+                answer.on(
+                        outlasting(key, findEnd(key, name)),
+                        done,
+                        known -> next(next, () -> look(next, kept, found, entries)));
+                return;
+            }
+            if (ports.keyspace().mayHaveMore(name, after)) {
+                PositionRange range =
+                        new PositionRange(after, Position.MAX, key.wantsLast ? 1 : limit(), key.wantsLast);
+                EntryRange behind =
+                        new EntryRange(answer, key.wantsLast ? ports.passingGaps() : ports.rules(), kept, name, range);
+                answer.on(outlasting(key, behind.counted().map(counted -> !counted.isEmpty())), done, has -> {
                     if (has) {
                         found.add(key);
                         entries.add(behind);
@@ -160,7 +161,7 @@ final class ReadCommand {
             stopWaiting();
             answer.out.streams(found.size());
             write(0, found, entries);
-        } else if (blockMs < 0 || !answer.mayBlock()) {
+        } else if (blockMs < 0) {
             endWithoutEntries();
         } else {
             await();
@@ -176,16 +177,26 @@ final class ReadCommand {
         }
     }
 
-    /** A read that waits outlasts a stream that is away for a while, as during a take-over. */
-    private Future<Boolean> hasEntries(Key key, EntryRange behind) {
-        return behind.counted().map(counted -> !counted.isEmpty()).recover(failure -> {
-            if (!isWaiting
+    /** Finds the place that {@code $} stands for. The next look reads from there. */
+    private Future<Boolean> findEnd(Key key, StreamName name) {
+        return answer.with(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), end -> {
+                    key.after = end;
+                    key.isDue = true;
+                    isWoken = true;
+                })
+                .map(true);
+    }
+
+    /** A read with BLOCK outlasts a stream that is away for a while, as during a take-over. The step then gives false. */
+    private Future<Boolean> outlasting(Key key, Future<Boolean> step) {
+        return step.recover(failure -> {
+            if (blockMs < 0
                     || !(failure instanceof Problem problem)
                     || !problem.kind().retryable()) {
                 return Future.failedFuture(failure);
             }
             key.isDue = true;
-            away = failure;
+            isAway = true;
             return Future.succeededFuture(false);
         });
     }
@@ -194,7 +205,7 @@ final class ReadCommand {
         if (count > 0) {
             return count;
         }
-        return isWaiting ? WAITED_ENTRIES_MAX : Long.MAX_VALUE;
+        return isWaiting ? WAITED_ENTRIES_MAX : ports.options().entriesMax();
     }
 
     private void write(int i, List<Key> found, List<EntryRange> entries) {
@@ -213,9 +224,7 @@ final class ReadCommand {
     }
 
     private void timeOut() {
-        if (isWaiting && away != null) {
-            done.tryFail(away);
-        } else if (isWaiting) {
+        if (isWaiting) {
             endWithoutEntries();
         }
     }
@@ -228,7 +237,8 @@ final class ReadCommand {
             isWaiting = true;
             answer.whenGone = this::stopWaiting;
             if (blockMs > 0) {
-                timeout = ports.loop().schedule(blockMs, this::timeOut);
+                long spentMs = (ports.clock().monotonicNs() - beganNs) / 1_000_000;
+                timeout = ports.loop().schedule(Math.max(1, blockMs - spentMs), this::timeOut);
             }
         }
         if (followAll() || isWoken) {
@@ -237,7 +247,7 @@ final class ReadCommand {
             return;
         }
         isLooking = false;
-        if (nextLook == null && (away != null || keys.stream().anyMatch(key -> key.unfollow == null))) {
+        if (nextLook == null && (isAway || keys.stream().anyMatch(key -> key.unfollow == null))) {
             nextLook = ports.loop().schedule(TailWatch.ABSENT_MS, () -> {
                 nextLook = null;
                 wake();

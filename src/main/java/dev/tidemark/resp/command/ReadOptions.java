@@ -11,9 +11,11 @@ import java.util.Locale;
  * @param count most entries of each stream; 0 if the client names no number
  * @param blockMs longest wait; 0 for ever, negative for none
  * @param groupAt place of the group's name among the words, which the consumer's name follows; 0 for {@code XREAD}
+ * @param claimMs idle time from which pending entries are claimed; negative without {@code CLAIM}
  * @param ids one for each key, not yet checked
  */
-record ReadOptions(long count, long blockMs, int groupAt, boolean noAck, List<byte[]> keys, List<byte[]> ids) {
+record ReadOptions(
+        long count, long blockMs, int groupAt, boolean noAck, long claimMs, List<byte[]> keys, List<byte[]> ids) {
     /** Longest wait. A timer can't take every number that a client may send. */
     private static final long BLOCK_MS_MAX = 365L * 24 * 3_600_000;
 
@@ -21,6 +23,7 @@ record ReadOptions(long count, long blockMs, int groupAt, boolean noAck, List<by
         long count = 0;
         long blockMs = -1;
         int groupAt = 0;
+        long claimMs = -1;
         boolean noAck = false;
         for (int i = 1; i < request.count(); i++) {
             String option = request.name(i);
@@ -35,14 +38,25 @@ record ReadOptions(long count, long blockMs, int groupAt, boolean noAck, List<by
                 checkStreams(more, ofGroup && groupAt == 0);
                 List<byte[]> rest = request.words().subList(i + 1, request.count());
                 return new ReadOptions(
-                        count, blockMs, groupAt, noAck, rest.subList(0, more / 2), rest.subList(more / 2, more));
-            } else if (!option.equals("noack") && !(option.equals("group") && more > 1)) {
+                        count,
+                        blockMs,
+                        groupAt,
+                        noAck,
+                        claimMs,
+                        rest.subList(0, more / 2),
+                        rest.subList(more / 2, more));
+            } else if (!option.equals("noack")
+                    && !(option.equals("group") && more > 1)
+                    && !(option.equals("claim") && more > 0)) {
                 break;
             } else if (!ofGroup) {
                 throw ErrorReply.error("The " + option.toUpperCase(Locale.ROOT)
                         + " option is only supported by XREADGROUP. You called XREAD instead.");
             } else if (option.equals("noack")) {
                 noAck = true;
+            } else if (option.equals("claim")) {
+                i++;
+                claimMs = claimMs(request, i);
             } else {
                 groupAt = i + 1;
                 i += 2;
@@ -57,6 +71,14 @@ record ReadOptions(long count, long blockMs, int groupAt, boolean noAck, List<by
             throw ErrorReply.error("timeout is negative");
         }
         return Math.min(blockMs, BLOCK_MS_MAX);
+    }
+
+    private static long claimMs(Request request, int word) {
+        long claimMs = request.number(word, ErrorReply.error("min-idle-time is not an integer or out of range"));
+        if (claimMs < 0) {
+            throw ErrorReply.error("min-idle-time must be a positive integer");
+        }
+        return claimMs;
     }
 
     private static void checkStreams(int words, boolean lacksGroup) {

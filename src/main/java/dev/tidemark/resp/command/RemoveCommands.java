@@ -2,24 +2,42 @@ package dev.tidemark.resp.command;
 
 import dev.tidemark.access.Right;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.connection.Client;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Objects;
 
 /** {@code XTRIM} and {@code DEL}. */
 final class RemoveCommands {
     private RemoveCommands() {}
 
     /** Checks the request, and removes nothing; see {@link AddOptions}. */
-    static void trim(Answer answer) {
-        var unused = AddOptions.parse(answer.request, false);
+    static Future<Void> trim(Answer answer, CommandPorts ports, Groups groups) {
+        AddOptions options = AddOptions.parse(answer.request, false);
         StreamName name = Client.nameOrNull(answer.request.word(1));
         if (name != null) {
             answer.client.must(Right.WRITE, name);
         }
         answer.out.number(0);
+        return name == null || !options.empties()
+                ? Future.succeededFuture()
+                : answer.then(groups.list(name).otherwise(List.of()), all -> warnOfWorkLeft(answer, ports, all));
+    }
+
+    /** The client means to empty a queue. */
+    private static Future<Void> warnOfWorkLeft(Answer answer, CommandPorts ports, List<GroupInfo> groups) {
+        return answer.with(GroupLag.ofAll(answer, ports.reads(), groups), lags -> {
+            for (int i = 0; i < groups.size(); i++) {
+                if (groups.get(i).pending() > 0 || !Objects.equals(lags.get(i).lag(), 0L)) {
+                    ports.notices().notEmptied(groups.get(i).id());
+                }
+            }
+        });
     }
 
     /** {@code DEL key …}: deletes streams with their archives, one after the other. */

@@ -66,7 +66,7 @@ final class StreamCommands {
         PositionRange range = new PositionRange(start.before(), end.position(), count, reverse);
         return new EntryRange(answer, ports.rules(), new EntryRange.Kept(), name, range)
                 .counted()
-                .compose(EntryRange::write);
+                .compose(EntryRange::write, failure -> GapErrors.ofRange(answer, ports, failure));
     }
 
     // ---- XINFO
@@ -90,7 +90,8 @@ final class StreamCommands {
 
     /** {@code XINFO GROUPS key}. */
     Future<Void> groups(Answer answer) {
-        return ofExisting(answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, all)));
+        return ofExisting(
+                answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, ports.reads(), all)));
     }
 
     /** {@code XINFO CONSUMERS key group}. */
@@ -143,8 +144,7 @@ final class StreamCommands {
     /** The first or last entries. Gaps are passed, because the answer is about what is there. */
     private EntryRange entries(Answer answer, EntryRange.Kept kept, StreamName name, long count, boolean reverse) {
         PositionRange range = new PositionRange(Position.ZERO, Position.MAX, count, reverse);
-        EntryRange.Rules rules = new EntryRange.Rules(ports.reads(), ports.entriesMax(), true);
-        return new EntryRange(answer, rules, kept, name, range);
+        return new EntryRange(answer, ports.passingGaps(), kept, name, range);
     }
 
     /** Writes the fields before the entries. Of the tree in Redis's memory, there is an estimate. */

@@ -14,11 +14,24 @@ import java.util.function.Function;
 /** The table of the commands that a port has only with {@code resp.write}. */
 final class WriteCommands {
     /** The commands that change something. */
-    static final Set<String> CHANGES =
-            Set.of("xadd", "xtrim", "del", "unlink", "xgroup", "xreadgroup", "xack", "xclaim", "xautoclaim");
+    static final Set<String> CHANGES = Set.of(
+            "xadd",
+            "xtrim",
+            "del",
+            "unlink",
+            "xgroup",
+            "xreadgroup",
+            "xack",
+            "xclaim",
+            "xautoclaim",
+            "xnack",
+            "expire",
+            "pexpire",
+            "persist");
 
     /** Those of them that a transaction may have. */
-    private static final Set<String> QUEUED = Set.of("xadd", "xtrim", "xreadgroup", "xack");
+    private static final Set<String> QUEUED =
+            Set.of("xadd", "xtrim", "xreadgroup", "xack", "expire", "pexpire", "persist");
 
     private static final String STREAM = "stream";
 
@@ -33,12 +46,24 @@ final class WriteCommands {
         return List.of(
                 Command.of("xadd", -5, STREAM, "Appends an entry.", Keys.ONE, add),
                 Command.of(
-                        "xtrim", -4, STREAM, "Returns 0: history stays.", Keys.ONE, Command.now(RemoveCommands::trim)),
+                        "xtrim",
+                        -4,
+                        STREAM,
+                        "Returns 0: history stays.",
+                        Keys.ONE,
+                        answer -> RemoveCommands.trim(answer, ports, writing.groups())),
                 Command.of("del", -2, "generic", "Deletes streams with their archives.", Keys.ALL, delete),
                 Command.of("unlink", -2, "generic", "Deletes streams with their archives.", Keys.ALL, delete),
                 groupCommands(new GroupCommands(ports, writing)),
                 Command.of("xreadgroup", -7, STREAM, "Takes entries for a consumer, and may wait.", Keys.NONE, read),
                 Command.of("xack", -4, STREAM, "Acknowledges entries.", Keys.ONE, ack),
+                Command.of(
+                        "xnack",
+                        -7,
+                        STREAM,
+                        "Releases entries.",
+                        Keys.ONE,
+                        answer -> NackCommand.run(answer, writing.groups())),
                 Command.of("xpending", -3, STREAM, "Lists pending entries.", Keys.ONE, views::pending),
                 Command.of("xclaim", -6, STREAM, "Hands entries to a consumer.", Keys.ONE, claims::claim),
                 Command.of("xautoclaim", -6, STREAM, "Hands idle entries to a consumer.", Keys.ONE, claims::claimAny));
@@ -54,9 +79,11 @@ final class WriteCommands {
     }
 
     /** Refuses a request that a transaction can't have. */
-    static void checkQueued(Request request, Transaction transaction, Limits limits) {
+    static void checkQueued(Request request, Transaction transaction, Limits limits, CommandOptions options) {
         if (request.is(0, "xadd")) {
             AddCommand.checkQueued(request, transaction, limits);
+        } else if (options.onExpire() == CommandOptions.OnExpire.APPLY && ExpireCommands.deletes(request)) {
+            throw transaction.refuse("a time of 0 or less deletes the stream, as DEL does; send it without MULTI");
         } else if (CHANGES.contains(request.name(0)) && !QUEUED.contains(request.name(0))) {
             throw transaction.refuse("a transaction may have reads, XADDs to one key, and XACKs; send "
                     + request.text(0).toUpperCase(Locale.ROOT) + " without MULTI");

@@ -21,6 +21,9 @@ public final class Client {
     /** The requests since {@code MULTI}; null if there is no transaction. */
     public @Nullable Transaction transaction;
 
+    /** Empty unless {@code resp.on_gap} is {@code once}. */
+    public final ReportedGaps gaps = new ReportedGaps();
+
     private final String address;
     private final AccessControl access;
 

@@ -83,9 +83,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Most entries of an answer to a Redis client that reads without COUNT. */
     public static final ConfigurationKey<Integer> RESP_ENTRIES_MAX =
             key("resp.entries_max", ValueForm.count(1, 100_000_000), "100000");
-    /** Treatment of a gap in the answer to a Redis client: an error, or nothing at all. */
+    /** Treatment of a gap in the answer to a Redis client: an error, an error only the first time, or nothing at all. */
     public static final ConfigurationKey<String> RESP_ON_GAP =
-            key("resp.on_gap", ValueForm.choice("error", "continue"), "error");
+            key("resp.on_gap", ValueForm.choice("error", "once", "continue"), "error");
+    /** Treatment of EXPIRE, PEXPIRE and PERSIST on a port that takes writes. */
+    public static final ConfigurationKey<String> RESP_EXPIRE =
+            key("resp.expire", ValueForm.choice("refuse", "ignore", "apply"), "refuse");
 
     /** File with tokens and their rights; {@code none} for no tokens. Read again when it changes. */
     public static final ConfigurationKey<Path> AUTH_TOKENS_FILE = key("auth.tokens_file", ValueForm.path(), "none");

@@ -6,12 +6,14 @@ import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.resp.RespOptions;
+import dev.tidemark.resp.command.CommandOptions;
 import dev.tidemark.runtime.Clock;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.function.LongSupplier;
@@ -99,8 +101,14 @@ public final class EdgeSettings {
                 : new RespOptions(
                         http.host(),
                         port.getAsInt() == 0 ? FreePorts.find(http.host()) : port.getAsInt(),
-                        configuration.get(ConfigurationKey.RESP_ENTRIES_MAX),
-                        configuration.get(ConfigurationKey.RESP_ON_GAP).equals("continue"),
+                        new CommandOptions(
+                                configuration.get(ConfigurationKey.RESP_ENTRIES_MAX),
+                                CommandOptions.OnGap.valueOf(configuration
+                                        .get(ConfigurationKey.RESP_ON_GAP)
+                                        .toUpperCase(Locale.ROOT)),
+                                CommandOptions.OnExpire.valueOf(configuration
+                                        .get(ConfigurationKey.RESP_EXPIRE)
+                                        .toUpperCase(Locale.ROOT))),
                         http.tls(),
                         http.timeouts().pingMs(),
                         http.timeouts().closeMs());

@@ -1,0 +1,91 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.event.id.StreamName;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+
+/**
+ * Counts the streams that a list would give, without making the list. The first question for a prefix walks over its names; a counter
+ * answers from then on. A name that is being created or deleted is in no counter, and is looked up instead. Any thread.
+ */
+final class PrefixCounts {
+    private static final int PREFIXES_MAX = 1_000;
+
+    private final StreamDirectory directory;
+
+    // Guarded by this.
+
+    /** By prefix, the least recently used first. */
+    private final Map<String, Long> counts = new LinkedHashMap<>();
+
+    /** Number of the changes under way, by name. */
+    private final Map<String, Integer> changing = new HashMap<>();
+
+    PrefixCounts(StreamDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** Comes before each change that may add a name to the list, or remove one. */
+    synchronized void begin(StreamName name) {
+        if (changing.merge(name.value(), 1, Integer::sum) == 1) {
+            add(name, -1);
+        }
+    }
+
+    /** Comes after that change, whatever its outcome. */
+    synchronized void end(StreamName name) {
+        if (changing.computeIfPresent(name.value(), (same, open) -> open == 1 ? null : open - 1) == null) {
+            add(name, 1);
+        }
+    }
+
+    private void add(StreamName name, int difference) {
+        if (!counts.isEmpty() && isListed(name)) {
+            counts.replaceAll((prefix, count) -> name.value().startsWith(prefix) ? count + difference : count);
+        }
+    }
+
+    private boolean isListed(StreamName name) {
+        KeeperStream stream = name.isHidden() ? null : directory.find(name);
+        return stream != null && StreamList.shows(stream);
+    }
+
+    synchronized long count(List<String> prefixes) {
+        long sum = 0;
+        for (String prefix : StreamList.widest(prefixes)) {
+            sum += settled(prefix)
+                    + changing.keySet().stream()
+                            .filter(name -> name.startsWith(prefix) && isListed(new StreamName(name)))
+                            .count();
+        }
+        return sum;
+    }
+
+    private long settled(String prefix) {
+        Long known = counts.remove(prefix);
+        long count = known == null ? walk(prefix) : known;
+        counts.put(prefix, count);
+        if (counts.size() > PREFIXES_MAX) {
+            counts.remove(counts.keySet().iterator().next());
+        }
+        return count;
+    }
+
+    /** Looks only at the names of idle streams, which are never members. */
+    private long walk(String prefix) {
+        LongAdder count = new LongAdder();
+        Predicate<String> counting = name -> {
+            KeeperStream awake = directory.awake.get(name);
+            if (!changing.containsKey(name) && (awake == null || StreamList.shows(awake))) {
+                count.increment();
+            }
+            return false;
+        };
+        var unused = directory.list(List.of(prefix), "", counting, 1);
+        return count.sum();
+    }
+}

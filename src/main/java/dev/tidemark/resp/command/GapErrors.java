@@ -1,0 +1,79 @@
+package dev.tidemark.resp.command;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.ReportedGaps;
+import dev.tidemark.resp.protocol.ErrorReply;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+
+/** Fails reads with {@code -GAP}. Many libraries repeat a failed read at once and for ever, so the error of a repeat comes after a pause. */
+final class GapErrors {
+    private static final long PAUSE_MS = 250;
+
+    private GapErrors() {}
+
+    /** The failure of a range that begins with a gap. It counts as reported only if the command ends with it. */
+    static final class AtGap extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final StreamName stream;
+        private final PositionRange range;
+        private final Gap gap;
+
+        AtGap(StreamName stream, PositionRange range, Gap gap) {
+            super(null, null, false, false);
+            this.stream = stream;
+            this.range = range;
+            this.gap = gap;
+        }
+
+        private String text() {
+            String missing = gap.events() == 0
+                    ? "entries are missing"
+                    : gap.events() == 1 ? "1 entry is missing" : gap.events() + " entries are missing";
+            return range.descending()
+                    ? missing + " up to " + gap.to() + "; go on at " + gap.from()
+                    : missing + " behind " + gap.from() + "; go on after " + gap.to();
+        }
+    }
+
+    /** Makes the reply for the failure of a read without a group. Other failures than {@link AtGap} stay as they are. */
+    static Future<Void> ofRange(Answer answer, CommandPorts ports, Throwable failure) {
+        if (!(failure instanceof AtGap at)) {
+            return Future.failedFuture(failure);
+        }
+        boolean repeats = ports.notices()
+                .countGapError(List.of(answer.client.identity(), at.stream, ReportedGaps.start(at.range)));
+        if (ports.options().onGap() == CommandOptions.OnGap.ONCE) {
+            answer.client.gaps.add(at.stream, at.range, at.gap);
+        } else if (repeats) {
+            ports.notices().stuckAtGap(at.stream);
+        }
+        return fail(ports, at.text(), repeats);
+    }
+
+    /** The same for a group that has stopped at a gap. The group warns by itself. */
+    static Future<Void> ofGroup(Answer answer, CommandPorts ports, Throwable failure) {
+        return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
+                ? fail(
+                        ports,
+                        stop.detail(),
+                        ports.notices().countGapError(List.of(answer.client.identity(), stop.detail())))
+                : Future.failedFuture(failure);
+    }
+
+    private static Future<Void> fail(CommandPorts ports, String text, boolean repeats) {
+        ErrorReply error = new ErrorReply("GAP " + text);
+        if (!repeats) {
+            return Future.failedFuture(error);
+        }
+        Promise<Void> paused = Promise.promise();
+        ports.loop().schedule(PAUSE_MS, () -> paused.fail(error));
+        return paused.future();
+    }
+}

@@ -1,0 +1,97 @@
+package dev.tidemark.resp.command;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.resp.connection.Answer;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code entries-read} and {@code lag} of a group. Autoscalers take nil for "no work". So where the stream's numbering doesn't tell,
+ * the first entries that wait are counted, and the rest is estimated. Both are null only if the stream can't be read.
+ */
+record GroupLag(@Nullable Long read, @Nullable Long lag) {
+    private static final int SAMPLE_EVENTS = 1_000;
+    private static final long SAMPLE_BYTES = 256 << 10;
+
+    /** Gives the lags of some groups in their order. Only one sample is on the heap at a time. */
+    static Future<List<GroupLag>> ofAll(Answer answer, Reads reads, List<GroupInfo> groups) {
+        Promise<List<GroupLag>> done = Promise.promise();
+        next(answer, reads, groups, new ArrayList<>(), done);
+        return done.future();
+    }
+
+    private static void next(
+            Answer answer, Reads reads, List<GroupInfo> groups, List<GroupLag> lags, Promise<List<GroupLag>> done) {
+        if (lags.size() == groups.size()) {
+            done.complete(lags);
+            return;
+        }
+        answer.on(of(reads, groups.get(lags.size())), done, lag -> {
+            lags.add(lag);
+            answer.later(done, () -> next(answer, reads, groups, lags, done));
+        });
+    }
+
+    /** Never fails. */
+    static Future<GroupLag> of(Reads reads, GroupInfo group) {
+        GroupLag told = new GroupLag(group.read(), group.behind());
+        if (group.behind() != null || group.behindMs() == null) {
+            return Future.succeededFuture(told);
+        }
+        StreamName stream = group.id().stream();
+        Sample sample = new Sample();
+        return reads.scan(stream, new PositionRange(group.position(), Position.MAX, Long.MAX_VALUE, false))
+                .compose(sample::take)
+                .compose(isAll -> reads.seam(stream).map(seam -> {
+                    long lag = isAll
+                            ? sample.events
+                            : sample.estimate(seam, group.tally().passed());
+                    return new GroupLag(Math.max(0, seam.appended() - lag), lag);
+                }))
+                .otherwise(group.behindMs() > 0 ? new GroupLag(group.tally().passed(), 1L) : told);
+    }
+
+    /** The first entries that wait. */
+    private static final class Sample {
+        private int events;
+        private long bytes;
+        private long firstMs = Long.MAX_VALUE;
+        private long lastMs;
+
+        /** Gives true if no more entries wait. */
+        Future<Boolean> take(Reads.Scan scan) {
+            return scan.next(SAMPLE_EVENTS - events, SAMPLE_BYTES - bytes).compose(page -> {
+                for (Slice slice : page.events()) {
+                    events += slice.count();
+                    bytes += slice.jsonBytes();
+                    firstMs = Math.min(firstMs, slice.first().ms());
+                    lastMs = slice.last().ms();
+                }
+                if (!page.complete()) {
+                    throw new Problem(Problem.Kind.UNAVAILABLE, "a part of the stream is away");
+                }
+                return page.end() || events >= SAMPLE_EVENTS || bytes >= SAMPLE_BYTES
+                        ? Future.succeededFuture(page.end())
+                        : take(scan);
+            });
+        }
+
+        /** Assumes that entries went on coming at the sample's rate, but counts no more than the group hasn't passed. */
+        long estimate(Seam seam, long passed) {
+            double rate = events / (lastMs - firstMs + 1.0);
+            long byRate = Math.round(rate * (seam.tail().ms() - firstMs + 1));
+            return Math.max(
+                    events, lastMs == firstMs ? seam.appended() - passed : Math.min(byRate, seam.appended() - passed));
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package dev.tidemark.server.health;
+
+import dev.tidemark.http.Health;
+import dev.tidemark.http.Health.Check;
+import dev.tidemark.http.Health.Status;
+import dev.tidemark.http.Scrape;
+import dev.tidemark.resp.command.PortNotices;
+import dev.tidemark.runtime.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Health and metrics of a server or a node, with those of its port for Redis clients. Any thread. */
+public final class RespHealth implements Health {
+    private final Health others;
+    private final PortNotices notices;
+    private final Clock clock;
+
+    /** Time since which the port has warnings; 0 while it has none. */
+    private final AtomicLong sinceMs = new AtomicLong();
+
+    public RespHealth(Health others, PortNotices notices, Clock clock) {
+        this.others = others;
+        this.notices = notices;
+        this.clock = clock;
+    }
+
+    @Override
+    public List<Check> checks() {
+        List<Check> checks = new ArrayList<>(others.checks());
+        List<String> warnings = notices.warnings();
+        if (warnings.isEmpty()) {
+            sinceMs.set(0);
+        } else {
+            sinceMs.compareAndSet(0, clock.wallMs());
+            checks.add(new Check("resp", Status.WARNING, String.join("; ", warnings), sinceMs.get()));
+        }
+        return checks;
+    }
+
+    @Override
+    public void measure(Scrape scrape) {
+        others.measure(scrape);
+        scrape.counter("tidemark_resp_gap_errors", "Reads of Redis clients that failed with -GAP", notices.gapErrors());
+    }
+}
