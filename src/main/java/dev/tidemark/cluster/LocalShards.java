@@ -59,7 +59,7 @@ public final class LocalShards implements ShardHost {
     private final Vertx vertx;
     private final Settings settings;
     private final FormatGate formats;
-    private final MemoryPool memory = new MemoryPool();
+    private final MemoryPool memory;
     private final Clock clock;
 
     private final ShardDirectories directories;
@@ -88,7 +88,9 @@ public final class LocalShards implements ShardHost {
      * @param data the directory of the node
      * @param count number of shards in the cluster
      */
-    public LocalShards(Vertx vertx, Path data, int count, Settings settings, FormatGate formats, Clock clock) {
+    public LocalShards(
+            Vertx vertx, Path data, int count, Settings settings, FormatGate formats, MemoryPool memory, Clock clock) {
+        this.memory = memory;
         this.formats = formats;
         this.vertx = vertx;
         this.settings = settings;

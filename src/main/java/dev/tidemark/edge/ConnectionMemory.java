@@ -1,6 +1,9 @@
 package dev.tidemark.edge;
 
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -14,7 +17,9 @@ import java.util.function.LongSupplier;
  * Each connection has a {@link Share}.
  *
  * <p>When half of the memory is taken, answers are written in smaller pieces, and less may wait for each client. So many slow clients find
- * room. When all of it is taken, a connection is cut off: the one with the most bytes for the longest time without progress (bytes times
+ * room. Bytes above a quarter count in the {@link ClientMemory}, so that reads wait, and near the limit followers wait too.
+ *
+ * <p>If all of it is taken nevertheless, a connection is cut off: the one with the most bytes for the longest time without progress (bytes times
  * the time for which they have stood still). A follower can resume with its cursor, but gets no close frame, because that would have to
  * wait behind the very bytes that must go. The bytes are free when the event loop of the connection has closed it. New answers that need
  * memory faster than that are cut off at once.
@@ -33,11 +38,15 @@ public final class ConnectionMemory {
     /** Smallest change of a share that is counted. */
     private static final int STEP_BYTES = 16 << 10;
 
+    public final ClientMemory clients;
+
+    private final Lease aboveAllowance;
     private final long bytesMax;
     private final LongSupplier taken;
-    private final Clock clock;
+    final Clock clock;
     private final Set<Share> holders = new HashSet<>();
     private volatile boolean scarce;
+    private volatile boolean nearlyFull;
     private long held;
     /** Bytes of connections that were cut off, but not yet closed by their event loops. */
     private long leaving;
@@ -47,10 +56,22 @@ public final class ConnectionMemory {
      * @param taken bytes that the process has really taken. Followers of a stream share the bytes of its events, but each follower counts
      *     them all. So the memory is scarce or full only if this number says so, too
      */
-    public ConnectionMemory(long bytesMax, LongSupplier taken, Clock clock) {
+    public ConnectionMemory(long bytesMax, LongSupplier taken, ClientMemory clients, Clock clock) {
+        this.clients = clients;
+        aboveAllowance = clients.lease(MemoryUse.OUTPUT);
         this.bytesMax = bytesMax;
         this.taken = taken;
         this.clock = clock;
+    }
+
+    /** A memory whose clients have no limit on the heap. */
+    public ConnectionMemory(long bytesMax, LongSupplier taken, Clock clock) {
+        this(bytesMax, taken, ClientMemory.unlimited(), clock);
+    }
+
+    /** True if followers must get nothing until others have read their output. */
+    public boolean isNearlyFull() {
+        return nearlyFull;
     }
 
     /** Bytes that all connections hold. */
@@ -137,6 +158,9 @@ public final class ConnectionMemory {
                 cutOff(gone);
             }
             scarce = held > bytesMax / 2 && (scarce || taken.getAsLong() > bytesMax / 2);
+            long real = held > bytesMax / 4 ? Math.min(held, taken.getAsLong()) : 0;
+            nearlyFull = real > bytesMax / 8 * 7;
+            aboveAllowance.hold(Math.max(0, real - bytesMax / 4));
             return gone;
         }
 

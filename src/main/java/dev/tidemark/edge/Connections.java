@@ -20,7 +20,7 @@ public final class Connections {
     private static final int IDLE_PART = 32;
 
     public final ConnectionMemory memory;
-    final ConnectionMemory eventMemory;
+
     private final int max;
     private final AtomicInteger open = new AtomicInteger();
 
@@ -38,12 +38,11 @@ public final class Connections {
     /**
      * @param max greatest number of connections, all edges together
      * @param memory outside the heap, for bytes that wait at the connections
-     * @param eventMemory on the heap, for events that answers under way keep
+     *
      */
-    public Connections(int max, ConnectionMemory memory, ConnectionMemory eventMemory) {
+    public Connections(int max, ConnectionMemory memory) {
         this.max = max;
         this.memory = memory;
-        this.eventMemory = eventMemory;
     }
 
     /**

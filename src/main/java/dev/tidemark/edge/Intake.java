@@ -1,5 +1,9 @@
 package dev.tidemark.edge;
 
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -17,7 +21,9 @@ import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +45,15 @@ public final class Intake extends ChannelDuplexHandler {
     /** Limit for bytes that the operating system holds for a client and can't send yet. */
     private static final long UNSENT_BYTES_MAX = 256 << 10;
 
+    /** Largest response that needs no room of its own, because it soon lies in the socket. */
+    private static final int SMALL_BYTES_MAX = 64 << 10;
+
     private final Channel channel;
     private final Runnable afterInput;
     private final ConnectionMemory memory;
     private final ConnectionMemory.Share share;
-    private final ConnectionMemory.Share eventsShare;
+    private final Lease response;
+    private final StallWatch stall;
     private @Nullable ChannelHandlerContext context;
     /** True if a handler encrypts the output, which takes nothing but bytes. */
     private boolean encrypts;
@@ -78,7 +88,8 @@ public final class Intake extends ChannelDuplexHandler {
         this.afterInput = afterInput;
         memory = connections.memory;
         share = memory.share(this::cut);
-        eventsShare = connections.eventMemory.share(this::cut);
+        response = memory.clients.lease(MemoryUse.RESPONSES);
+        stall = new StallWatch(channel, memory.clock);
         channel.config().setMessageSizeEstimator(HeapOutput.ESTIMATOR);
     }
 
@@ -103,7 +114,7 @@ public final class Intake extends ChannelDuplexHandler {
     /** Leaves the connection to a protocol that bounds its own memory. */
     public void uninstall() {
         share.holds(0);
-        eventsShare.holds(0);
+        response.release();
         channel.pipeline().remove(this);
         channel.config().setAutoRead(true);
     }
@@ -184,15 +195,38 @@ public final class Intake extends ChannelDuplexHandler {
         return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
-    /** Counts the bytes that the answer under way keeps on the heap until the client takes them: events, or a large request. */
+    /** Counts the bytes that the answer under way keeps on the heap until the client takes them. */
     public void keepsEvents(long bytes) {
         keptBytes = bytes;
         waitsOnHeap(0);
     }
 
+    /** The budget of the process. */
+    public ClientMemory clients() {
+        return memory.clients;
+    }
+
+    /**
+     * Reads a page of the response when there is room for it. The result's handler must count what it {@link #keepsEvents keeps}.
+     *
+     * @param begun true if the client has got a part of the response, so that it can't be refused
+     */
+    public <T> Future<T> withRoom(long bytes, boolean begun, Supplier<Future<T>> read) {
+        return memory.clients.with(
+                new ClientMemory.Demand(MemoryUse.READS, bytes, keptBytes, begun),
+                room -> channel.isActive()
+                        ? read.get()
+                        : Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "the client has gone")));
+    }
+
+    /** False if a response of this size must be refused, because it has reserved nothing and there is no room. */
+    public boolean admitsResponse(long bytes) {
+        return bytes <= SMALL_BYTES_MAX || !memory.clients.isOverdrawn();
+    }
+
     private void waitsOnHeap(long more) {
         heapBytes += more;
-        eventsShare.holds(channel.isActive() ? keptBytes + heapBytes : 0);
+        response.hold(channel.isActive() ? keptBytes + heapBytes : 0);
     }
 
     /** Counts the bytes that wait now. Called from time to time, too, because nobody reports when the client takes a part. */
@@ -203,12 +237,15 @@ public final class Intake extends ChannelDuplexHandler {
         if (waiting > 0 && memory.isScarce() && channel.config().getWriteBufferHighWaterMark() > most) {
             channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(most / 2, most));
         }
+        if (stall.isStalled() && (memory.isNearlyFull() || memory.clients.isWanted()) && !stall.systemSends()) {
+            cut();
+        }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext here) {
         share.holds(0);
-        eventsShare.holds(0);
+        response.release();
         here.fireChannelInactive();
     }
 

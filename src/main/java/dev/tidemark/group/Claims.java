@@ -1,8 +1,11 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,14 +30,16 @@ final class Claims {
         this.claim = claim;
     }
 
-    Future<Claimed> run() {
+    /** @param handed counts the events until the caller has them */
+    Future<Claimed> run(Lease handed) {
+        verbs.admit(claim.consumer());
         if (claim.kind() == Claim.Kind.OWN) {
             var unused = verbs.meet(claim.consumer());
         }
         List<Position> ids = candidates();
-        return Fetch.of(ledger.source, ledger.ports.loop(), ids, claim.bytesMax())
+        return ledger.withPage(0, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
                 .compose(found -> ledger.has(group)
-                        ? ledger.answer(decide(ids, found))
+                        ? ledger.answer(decide(ids, found, handed))
                         : ledger.journal
                                 .stored()
                                 .compose(stored ->
@@ -98,7 +103,12 @@ final class Claims {
                 : kept.mark.isIdle(claim.idleMsMin(), ledger.ports.clock().wallMs());
     }
 
-    private Claimed decide(List<Position> ids, Fetch found) {
+    private Claimed decide(List<Position> ids, Fetch found, Lease handed) {
+        verbs.stopAt(found.gone);
+        Gap loss = group.stoppingLoss();
+        if (loss != null) {
+            throw verbs.stoppedByPending(loss);
+        }
         long wallMs = ledger.ports.clock().wallMs();
         Long wantedMs = claim.givenMs();
         long givenMs = wantedMs == null || wantedMs < 0 ? wallMs : Math.min(wantedMs, wallMs);
@@ -115,6 +125,7 @@ final class Claims {
         List<Position> gone = claim.kind() == Claim.Kind.OWN
                 ? found.gone.keySet().stream().filter(this::qualifies).toList()
                 : verbs.miss(found.gone.keySet());
+        handed.hold(Pinned.bytes(events));
         return new Claimed(events, gone, next);
     }
 

@@ -24,7 +24,7 @@ final class Feed {
     private static final int PAGE_EVENTS = 1_024;
 
     /** Small enough to be filtered in one turn of the event loop. */
-    private static final long PAGE_BYTES = 256 << 10;
+    static final long PAGE_BYTES = 256 << 10;
 
     /**
      * A stretch of the stream: events to give, a gap, or else events that don't match.
@@ -86,6 +86,19 @@ final class Feed {
         if (group.reset) {
             items.add(new Item(null, new Gap(Position.ZERO, Position.ZERO, Gap.Reason.RESET), 0, through, ordinal));
         }
+    }
+
+    /** Heap of the pages that the feed keeps. */
+    long keptBytes() {
+        long kept = scan == null ? 0 : scan.keptBytes();
+        Chunk last = null;
+        for (Item item : items) {
+            if (item.events != null && item.events.chunk() != last) {
+                last = item.events.chunk();
+                kept += last.heapBytes();
+            }
+        }
+        return kept;
     }
 
     /** True if more reading wouldn't change a take. */

@@ -1,27 +1,33 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Reads events by their ids. Ids that lie close together share a page. One event loop. */
 final class Fetch {
 
     private static final int PAGE_EVENTS_MIN = 32;
-    private static final long PAGE_BYTES = 256 << 10;
 
     /** The events that were found, each in a slice of its own. */
     final Map<Position, Slice> events = new HashMap<>();
@@ -33,24 +39,52 @@ final class Fetch {
     private final EventLoop loop;
     private final NavigableSet<Position> wanted;
     private final Promise<Fetch> done = Promise.promise();
+    private final ClientMemory memory;
+    /** Covers the next page, and the events so far. Null if no events are kept. */
+    private final @Nullable Lease room;
+
     private long bytesLeft;
 
-    private Fetch(Source source, EventLoop loop, Collection<Position> ids, long bytesMax) {
-        this.source = source;
-        this.loop = loop;
+    private Fetch(Ledger ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
+        source = ledger.source;
+        loop = ledger.ports.loop();
+        memory = ledger.ports.memory();
+        this.room = room;
         wanted = new TreeSet<>(ids);
         bytesLeft = bytesMax;
     }
 
-    /** Stops behind the event that reaches {@code bytesMax}, so the highest ids may be neither found nor gone. Fails if a part is away. */
-    static Future<Fetch> of(Source source, EventLoop loop, Collection<Position> ids, long bytesMax) {
-        Fetch fetch = new Fetch(source, loop, ids, bytesMax);
-        fetch.seek();
-        return fetch.done.future();
+    /**
+     * Stops after the event that reaches {@code bytesMax}, or sooner if memory is short. So the highest ids may be neither found nor gone. Fails if a
+     * part is away.
+     *
+     * @param room has the size of a page, and grows with the events
+     */
+    static Future<Fetch> of(Ledger ledger, Collection<Position> ids, long bytesMax, Lease room) {
+        return new Fetch(ledger, ids, bytesMax, room).run();
+    }
+
+    /** Those of the ids that the stream doesn't have. */
+    static Future<Set<Position>> goneAmong(Ledger ledger, Collection<Position> ids) {
+        return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
+    }
+
+    private Future<Fetch> run() {
+        seek();
+        return done.future();
+    }
+
+    /** Keeps events, but not the rest of their page. */
+    private void keep(List<Slice> found) {
+        if (room != null) {
+            List<Slice> kept = Pinned.compact(found);
+            kept.forEach(event -> events.put(event.first(), event));
+            room.hold(room.bytes() + Pinned.bytes(kept));
+        }
     }
 
     private void seek() {
-        if (wanted.isEmpty() || (bytesLeft <= 0 && !events.isEmpty())) {
+        if (wanted.isEmpty() || (!events.isEmpty() && (bytesLeft <= 0 || !memory.hasSpare()))) {
             done.complete(this);
         } else {
             source.above(source.id().generation().lastBelow(wanted.first())).onComplete(this::next, done::fail);
@@ -58,25 +92,29 @@ final class Fetch {
     }
 
     private void next(Reads.Scan scan) {
-        Pages.next(source, scan, Math.max(PAGE_EVENTS_MIN, wanted.size()), PAGE_BYTES)
+        Pages.next(source, scan, Math.max(PAGE_EVENTS_MIN, wanted.size()), Feed.PAGE_BYTES)
                 .onComplete(page -> read(scan, page), done::fail);
     }
 
     private void read(Reads.Scan scan, ReadPage page) {
         int before = wanted.size();
+        List<Slice> found = new ArrayList<>();
         for (Slice slice : page.events()) {
-            for (int i = slice.from(); i < slice.to() && (bytesLeft > 0 || events.isEmpty()); i++) {
+            for (int i = slice.from();
+                    i < slice.to() && (bytesLeft > 0 || (events.isEmpty() && found.isEmpty()));
+                    i++) {
                 Position id = slice.chunk().position(i);
                 if (page.complete()) {
                     pass(id.previous(), page);
                 }
                 // An incomplete page doesn't tell whether earlier ones are gone. The lowest id is always decided first.
                 if (!wanted.isEmpty() && wanted.first().equals(id) && wanted.remove(id)) {
-                    events.put(id, new Slice(slice.chunk(), i, i + 1));
+                    found.add(new Slice(slice.chunk(), i, i + 1));
                     bytesLeft -= slice.chunk().jsonLength(i);
                 }
             }
         }
+        keep(found);
         if (page.complete() && (bytesLeft > 0 || events.isEmpty())) {
             pass(page.bounded() ? Position.MAX : page.cursor().position(), page);
         }

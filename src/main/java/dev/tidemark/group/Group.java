@@ -1,5 +1,6 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
 import java.util.Comparator;
@@ -50,6 +51,13 @@ final class Group {
     @Nullable
     Position doubted;
 
+    /** Heap of the {@link #consumers}. */
+    long consumerBytes;
+
+    /** A pending event that was found gone, and that stays pending because of {@code on_gap: stop}. Not stored: the next read finds it again. */
+    @Nullable
+    Gap gone;
+
     Group(String name, GroupPorts ports) {
         this.name = name;
         this.ports = ports;
@@ -89,7 +97,11 @@ final class Group {
         } else if (change instanceof Change.Join join) {
             holder(join.consumer()).seenMs = ports.nowMs();
         } else if (change instanceof Change.Leave leave) {
-            consumers.computeIfPresent(leave.consumer(), (same, holder) -> holder.pending == 0 ? null : holder);
+            Holder holder = consumers.get(leave.consumer());
+            if (holder != null && holder.pending == 0) {
+                consumers.remove(leave.consumer());
+                consumerBytes -= GroupLimits.consumerBytes(leave.consumer());
+            }
         }
     }
 
@@ -108,7 +120,13 @@ final class Group {
     }
 
     private Holder holder(String consumer) {
-        return consumers.computeIfAbsent(consumer, first -> new Holder(ports.nowMs()));
+        Holder holder = consumers.get(consumer);
+        if (holder == null) {
+            holder = new Holder(ports.nowMs());
+            consumers.put(consumer, holder);
+            consumerBytes += GroupLimits.consumerBytes(consumer);
+        }
+        return holder;
     }
 
     private void hold(List<Position> ids, Mark mark) {
@@ -203,11 +221,16 @@ final class Group {
 
     /** Number of events that may be added to the pending and dead ones. */
     int roomToKeep() {
-        return (int) Math.max(
-                0,
-                Math.min(
-                        GroupLimits.KEPT_MAX - keptCount(),
-                        GroupLimits.PROCESS_KEPT_MAX - ports.kept().get()));
+        long left = GroupLimits.PROCESS_KEPT_MAX - ports.kept();
+        long share = Math.max(
+                left - GroupLimits.PROCESS_KEPT_RESERVE, Math.min(left, GroupLimits.KEPT_IN_RESERVE - keptCount()));
+        return (int) Math.max(0, Math.min(GroupLimits.KEPT_MAX - keptCount(), share));
+    }
+
+    /** The pending event whose loss stops the group; null if there is none. */
+    @Nullable
+    Gap stoppingLoss() {
+        return gone != null && settings.stopsAtGap() && pending.containsKey(gone.to()) ? gone : null;
     }
 
     /** The reason why there is no room, in words; empty if there is some. */
@@ -218,7 +241,7 @@ final class Group {
         return "takes give nothing new, because "
                 + (keptCount() >= GroupLimits.KEPT_MAX
                         ? "the group has " + GroupLimits.KEPT_MAX
-                        : "all groups of the server have " + GroupLimits.PROCESS_KEPT_MAX)
+                        : "all groups of the server have nearly " + GroupLimits.PROCESS_KEPT_MAX)
                 + " pending and dead events; acknowledge some, or retry the dead ones";
     }
 

@@ -1,16 +1,22 @@
 package dev.tidemark.group;
 
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
-import java.util.concurrent.atomic.AtomicLong;
+import dev.tidemark.runtime.MemoryUse;
 
 /**
  * The surroundings of a stream's groups.
  *
  * @param loop owns their state
- * @param kept counts the pending and dead events of the whole process
+ * @param memory the budget of the whole process
  */
-record GroupPorts(EventLoop loop, Clock clock, AtomicLong kept, Notices notices) {
+record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
+
+    /** Number of pending and dead events in the loaded groups of the process. */
+    long kept() {
+        return memory.bytes(MemoryUse.PENDING) / GroupLimits.KEPT_BYTES;
+    }
 
     /** Monotonic milliseconds. */
     long nowMs() {

@@ -10,6 +10,7 @@ import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -50,16 +51,19 @@ final class JournalLoad {
     private Position partsEnd = Position.ZERO;
     private long partsBytes;
 
-    private JournalLoad(Position end, EventLoop loop) {
+    private long consumerBytesLeft;
+
+    private JournalLoad(Position end, EventLoop loop, long consumerBytesMax) {
+        consumerBytesLeft = consumerBytesMax;
         this.end = end;
         this.loop = loop;
     }
 
     /** Fails as damaged if no snapshot can be read. */
-    static Future<Found> read(JournalLog log, EventLoop loop) {
+    static Future<Found> read(JournalLog log, EventLoop loop, long consumerBytesMax) {
         return log.end()
                 .compose(end -> log.newestFirst().compose(scan -> {
-                    JournalLoad load = new JournalLoad(end, loop);
+                    JournalLoad load = new JournalLoad(end, loop, consumerBytesMax);
                     load.next(scan);
                     return load.found.future();
                 }));
@@ -110,6 +114,7 @@ final class JournalLoad {
             damaged = true;
             return null;
         }
+        record = withFittingConsumers(record);
         JournalRecord.Part part = record.part();
         if (part == null) {
             later.addFirst(record);
@@ -127,5 +132,22 @@ final class JournalLoad {
         parts.addFirst(record);
         partsBytes += payload.length;
         return part.index() == 0 ? new Journal.Snapshot(id, partsEnd, part, partsBytes) : null;
+    }
+
+    /** Forgets the oldest consumers of a journal that has more than this heap can hold. Those with pending events come back with these. */
+    private JournalRecord withFittingConsumers(JournalRecord record) {
+        List<Change> kept = new ArrayList<>(record.changes().size());
+        for (Change change : record.changes()) {
+            if (change instanceof Change.Leave leave) {
+                consumerBytesLeft += GroupLimits.consumerBytes(leave.consumer());
+            } else if (change instanceof Change.Join join) {
+                if (consumerBytesLeft <= 0) {
+                    continue;
+                }
+                consumerBytesLeft -= GroupLimits.consumerBytes(join.consumer());
+            }
+            kept.add(change);
+        }
+        return new JournalRecord(record.group(), kept, record.part());
     }
 }

@@ -3,12 +3,16 @@ package dev.tidemark.group;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The groups of one stream, in memory and in their journal. Each change goes to both. One event loop. */
@@ -19,8 +23,8 @@ final class Ledger {
     final Journal journal;
     private final NavigableMap<String, Group> groups = new TreeMap<>();
 
-    /** This ledger's part of {@link GroupPorts#kept}. */
-    private long counted;
+    private final Lease kept;
+    private final Lease consumers;
 
     private boolean closed;
 
@@ -32,6 +36,8 @@ final class Ledger {
     Ledger(Source source, JournalLog log, JournalLoad.Found found, GroupPorts ports, Consumer<Problem> failed) {
         this.source = source;
         this.ports = ports;
+        kept = ports.memory().lease(MemoryUse.PENDING);
+        consumers = ports.memory().lease(MemoryUse.CONSUMERS);
         Generation generation = source.id().generation();
         journal = new Journal(
                 log, found, generation, ports, to -> groups.values().forEach(group -> group.describe(to)), failed);
@@ -110,18 +116,29 @@ final class Ledger {
             return;
         }
         int before = group.keptCount();
+        long consumersBefore = group.consumerBytes;
         group.apply(change);
-        if (change instanceof Change.Drop) {
+        boolean dropped = change instanceof Change.Drop;
+        if (dropped) {
             groups.remove(name);
         }
-        count((change instanceof Change.Drop ? 0 : group.keptCount()) - before);
+        if (!closed) {
+            kept.hold(kept.bytes() + (long) GroupLimits.KEPT_BYTES * ((dropped ? 0 : group.keptCount()) - before));
+            consumers.hold(consumers.bytes() + (dropped ? 0 : group.consumerBytes) - consumersBefore);
+        }
     }
 
-    private void count(long more) {
-        if (more != 0 && !closed) {
-            counted += more;
-            ports.kept().addAndGet(more);
-        }
+    /**
+     * Runs a read of the stream when there is room for a page.
+     *
+     * @param keptBytes heap that the reader keeps meanwhile
+     */
+    <T> Future<T> withPage(long keptBytes, Function<Lease, Future<T>> read) {
+        ClientMemory memory = ports.memory();
+        return memory.with(
+                new ClientMemory.Demand(
+                        MemoryUse.TAKES, memory.pageBytes(Feed.PAGE_BYTES, source.members()), keptBytes, false),
+                read);
     }
 
     /** Gives a result once all changes so far are stored. */
@@ -130,7 +147,8 @@ final class Ledger {
     }
 
     void close(Problem why) {
-        count(-counted);
+        kept.release();
+        consumers.release();
         closed = true;
         journal.close(why);
     }

@@ -3,16 +3,21 @@ package dev.tidemark.group;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,20 +30,32 @@ public final class ShardGroups implements Groups {
     private final List<GroupPorts> lanes;
     private final CallerContext callers;
     private final Notices notices;
+    private final Census census;
 
     /** Each entry is used only on the event loop of its stream. */
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
 
     private volatile boolean stopped;
 
-    /** @param kept counts the pending and dead events of all shards of the process */
-    public ShardGroups(GroupStore store, List<EventLoop> loops, CallerContext callers, Clock clock, AtomicLong kept) {
+    /** @param counts shared by all shards of the process; see {@link Census} */
+    public ShardGroups(
+            GroupStore store,
+            List<EventLoop> loops,
+            CallerContext callers,
+            Clock clock,
+            ClientMemory memory,
+            Set<Supplier<Future<Void>>> counts) {
         this.store = store;
         this.callers = callers;
         notices = new Notices(clock);
         lanes = loops.stream()
-                .map(loop -> new GroupPorts(loop, clock, kept, notices))
+                .map(loop -> new GroupPorts(loop, clock, memory, notices))
                 .toList();
+        census = new Census(
+                counts,
+                store::withJournals,
+                stream -> all(stream, groups -> Future.succeededFuture(List.of())),
+                lanes.get(0));
     }
 
     // ---- for the shard
@@ -63,6 +80,7 @@ public final class ShardGroups implements Groups {
     /** Ends all calls under way, and takes no more. */
     public void stop() {
         stopped = true;
+        census.end();
         loaded.keySet().forEach(this::changed);
     }
 
@@ -128,7 +146,8 @@ public final class ShardGroups implements Groups {
             load.future().result().close(why);
         };
         store.openJournal(source.id())
-                .compose(log -> JournalLoad.read(log, ports.loop())
+                .compose(log -> JournalLoad.read(
+                                log, ports.loop(), 2 * ports.memory().quota(MemoryUse.CONSUMERS))
                         .recover(failure -> Future.failedFuture(unloadable(stream, failure)))
                         .compose(found -> stopped || !source.exists() || !log.exists()
                                 ? Future.failedFuture(whyEnded(stream))
@@ -153,11 +172,28 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<List<GroupInfo>> list(StreamName stream) {
+        return all(stream, StreamGroups::list);
+    }
+
+    /** The same list for metrics. It doesn't wake the stream, and doesn't wait for memory. */
+    public Future<List<GroupInfo>> measure(StreamName stream) {
+        return all(stream, groups -> groups.list(true));
+    }
+
+    private Future<List<GroupInfo>> all(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         return onLoop(
-                stream,
-                source -> hasJournal(stream)
-                        ? load(source).compose(StreamGroups::list)
-                        : Future.succeededFuture(List.of()));
+                stream, source -> hasJournal(stream) ? load(source).compose(list) : Future.succeededFuture(List.of()));
+    }
+
+    /** Makes a call that hands out up to so many events. They count as memory until the caller has them. */
+    private <T> Future<T> hand(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
+        Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
+        return handed.until(call(group, groups -> {
+            Future<?> count = census.before(events);
+            return count == null
+                    ? call.apply(groups, handed)
+                    : count.compose(counted -> call(group, again -> call.apply(again, handed)));
+        }));
     }
 
     @Override
@@ -197,7 +233,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<Taken> take(GroupId group, Take take) {
-        return call(group, groups -> groups.take(group, take));
+        return hand(group, take.max(), (groups, handed) -> groups.take(group, take, handed));
     }
 
     @Override
@@ -217,7 +253,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<Claimed> claim(GroupId group, Claim claim) {
-        return call(group, groups -> groups.claim(group, claim));
+        return hand(group, claim.ids().size(), (groups, handed) -> groups.claim(group, claim, handed));
     }
 
     @Override

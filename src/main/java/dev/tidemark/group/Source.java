@@ -26,6 +26,16 @@ public interface Source {
     /** A gap of a page with its true end, if the page has told only the part that it passes. */
     Gap whole(Gap part);
 
+    /** Like {@link #above}, for metrics: a stream that nobody uses stays idle. */
+    default Future<Reads.Glance> glance(Position after) {
+        return above(after).map(scan -> new Reads.Glance(scan, -1));
+    }
+
+    /** Number of members of which a read takes a page at the same time. */
+    default int members() {
+        return 1;
+    }
+
     /** Reads downwards from the present end. */
     Future<Reads.Scan> newestFirst();
 

@@ -32,6 +32,9 @@ public final class StoredSource implements Source {
     private final Reads reads;
     private final EventLoop.Current loops;
 
+    /** True once a glance has opened the stream. If it is closed later, all its events are archived. */
+    private boolean wasOpen;
+
     /** @param reads for a spread stream, those that merge its members */
     public StoredSource(LiveStream stream, Reads reads, EventLoop.Current loops) {
         this.stream = stream;
@@ -76,6 +79,17 @@ public final class StoredSource implements Source {
     @Override
     public Future<Reads.Scan> newestFirst() {
         return reads.scan(stream.name(), new PositionRange(Position.ZERO, Position.MAX, Long.MAX_VALUE, true));
+    }
+
+    @Override
+    public Future<Reads.Glance> glance(Position after) {
+        return reads.glance(stream.name(), after, wasOpen)
+                .onSuccess(seen -> wasOpen |= stream.snapshot().isOpen());
+    }
+
+    @Override
+    public int members() {
+        return stream.membership() == null ? 1 : stream.settings().spread();
     }
 
     @Override

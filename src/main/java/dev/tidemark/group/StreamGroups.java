@@ -1,15 +1,23 @@
 package dev.tidemark.group;
 
+import java.util.stream.Collectors;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The loaded groups of one stream: creates, changes and deletes them, and passes other calls on to their parts. One event loop. */
@@ -18,8 +26,13 @@ final class StreamGroups {
     /** Longest wait for the archive, and in a cluster for the tier. */
     private static final long ARCHIVE_MS = 10_000;
 
-    /** Most bytes of events that a release reads, to see that they exist. */
-    private static final long FORCED_BYTES_MAX = 4 << 20;
+    
+    /** Heap of an entry in a list of groups, consumers or pending events, with its text in the response. */
+    private static final int ENTRY_BYTES = 1 << 10;
+    /** Longest list that needs no room of its own. */
+    private static final int SHORT_LIST = 64;
+    /** Number of reads that one list of groups has under way. */
+    private static final int LIST_READS = 8;
 
     private final Ledger ledger;
     private final JournalLog log;
@@ -67,15 +80,35 @@ final class StreamGroups {
     // ---- groups
 
     Future<List<GroupInfo>> list() {
-        List<Future<GroupInfo>> all = List.copyOf(ledger.groups()).stream()
-                .map(this::parts)
-                .map(parts -> parts.views.info(parts.takes.looked(), false))
-                .toList();
+        return listing(ledger.groups().size(), () -> list(false));
+    }
+
+    /** @param quiet true for metrics, which must not wake the stream */
+    Future<List<GroupInfo>> list(boolean quiet) {
+        Map<Position, Future<Views.Ahead>> reads = new HashMap<>();
+        List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
+        List<Future<GroupInfo>> all = new ArrayList<>();
+        for (Group group : List.copyOf(ledger.groups())) {
+            Parts parts = parts(group);
+            Future<Views.Ahead> ahead = reads.computeIfAbsent(parts.takes.looked(), looked -> {
+                Future<Views.Ahead> read = turns.remove(0).compose(turn -> parts.views.ahead(looked, quiet));
+                turns.add(read);
+                return read;
+            });
+            all.add(ahead.map(found -> parts.views.info(found, false)));
+        }
         return Future.all(all).compose(seen -> ledger.answer(seen.list()));
     }
 
+    /** Makes a list when there is room for so many entries. */
+    private <T> Future<T> listing(int entries, Supplier<Future<T>> list) {
+        long bytes = entries <= SHORT_LIST ? 0 : (long) ENTRY_BYTES * entries;
+        return ledger.ports.memory().with(new ClientMemory.Demand(MemoryUse.TAKES, bytes), room -> list.get());
+    }
+
     Future<GroupInfo> show(GroupId id) {
-        return with(id, parts -> parts.views.info(parts.takes.looked(), true));
+        return with(
+                id, parts -> listing(parts.group.consumers.size(), () -> parts.views.info(parts.takes.looked(), true)));
     }
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
@@ -139,12 +172,27 @@ final class StreamGroups {
     }
 
     Future<GroupInfo> move(GroupId id, Start start) {
-        return with(id, known -> Starts.find(ledger.source, start))
+        return with(
+                        id,
+                        known -> Starts.find(ledger.source, start)
+                                .compose(found -> passLosses(known).map(found)))
                 .compose(found -> with(id, parts -> {
                     move(parts, found.place(), found.known());
                     ledger.ports.notices().clear(id);
                     return archived(parts.views.info(found.place().position(), true));
                 }));
+    }
+
+    /** A move ends a stop at pending events too: those that are gone count as missed. */
+    private Future<Void> passLosses(Parts parts) {
+        if (!parts.group.settings.stopsAtGap() || parts.group.pending.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        // Events that can't be read now stay pending, and stop the group later if they are gone.
+        return Fetch.goneAmong(ledger, parts.group.pending.keySet())
+                .otherwise(Set.of())
+                .map(gone -> ledger.has(parts.group) ? parts.verbs.miss(gone) : List.of())
+                .mapEmpty();
     }
 
     private static void move(Parts parts, Change.Place place, List<KnownGap> known) {
@@ -173,8 +221,8 @@ final class StreamGroups {
 
     // ---- events
 
-    Future<Taken> take(GroupId id, Take take) {
-        return with(id, parts -> parts.takes.take(take));
+    Future<Taken> take(GroupId id, Take take, Lease handed) {
+        return with(id, parts -> parts.takes.take(take, handed));
     }
 
     Future<Void> withdraw(GroupId id, String consumer, long ticket) {
@@ -198,24 +246,28 @@ final class StreamGroups {
         List<Position> ids = release.ids().stream()
                 .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))
                 .toList();
-        return Fetch.of(ledger.source, ledger.ports.loop(), ids, FORCED_BYTES_MAX)
-                .map(found -> Set.copyOf(found.events.keySet()));
+        return Fetch.goneAmong(ledger, ids).map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
     }
 
-    Future<Claimed> claim(GroupId id, Claim claim) {
+    
+    Future<Claimed> claim(GroupId id, Claim claim, Lease handed) {
         return with(id, parts -> {
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
                 move(parts, new Change.Place(null, position, -1, false), List.of());
             }
             return new Claims(ledger, parts.group, parts.verbs, claim)
-                    .run()
+                    .run(handed)
                     .andThen(claimed -> ledger.ports.loop().post(parts.takes::serve));
         });
     }
 
     Future<PendingPage> pending(GroupId id, PendingQuery query) {
-        return with(id, parts -> ledger.answer(parts.views.pending(query)));
+        return with(
+                id,
+                parts -> listing(
+                        Math.min(query.limit(), parts.group.keptCount()),
+                        () -> ledger.answer(parts.views.pending(query))));
     }
 
     // ---- consumers
@@ -224,6 +276,7 @@ final class StreamGroups {
         return with(id, parts -> {
             boolean isNew = !parts.group.consumers.containsKey(consumer);
             if (isNew) {
+                parts.verbs.admit(consumer);
                 var unused = parts.verbs.meet(consumer);
             }
             return ledger.answer(isNew);

@@ -44,4 +44,9 @@ public record Take(
         GroupLimits.checkIds("ack", ack.size());
         ack = List.copyOf(ack);
     }
+
+    /** The same take, after its acknowledgements were applied. */
+    public Take withoutAck() {
+        return ack.isEmpty() ? this : new Take(consumer, max, bytesMax, waitMs, List.of(), mode, ticket, waitsOn);
+    }
 }

@@ -1,12 +1,15 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,8 +40,12 @@ final class Takes {
     /** Interval at which the position of a filter without matches is stored. */
     private static final long PLACE_MS = 1_000;
 
+    /** Heap of a take that waits, roughly. */
+    private static final int WAITING_BYTES = 1 << 10;
+
     private static final class Waiting {
         final Take take;
+        final Lease handed;
         final Promise<Taken> answer = Promise.promise();
 
         /** The values of {@link Takes#ask} and {@link Takes#reads} when the take came. */
@@ -47,7 +55,8 @@ final class Takes {
         boolean overdue;
         Runnable cancelTimer = () -> {};
 
-        Waiting(Take take, long ask, long reads) {
+        Waiting(Take take, Lease handed, long ask, long reads) {
+            this.handed = handed;
             this.take = take;
             this.ask = ask;
             this.reads = reads;
@@ -83,6 +92,10 @@ final class Takes {
     private boolean mayGoOn;
     private @Nullable Feed feed;
     private Map<Position, Slice> fetched = Map.of();
+    /** Counts {@link #feed} and {@link #fetched}. */
+    private final Lease readAhead;
+
+    private final ClientMemory memory;
 
     /** Pending events that were found gone, for the next answer. */
     private final List<Gap> untold = new ArrayList<>();
@@ -105,10 +118,14 @@ final class Takes {
         this.group = group;
         this.verbs = verbs;
         loop = ledger.ports.loop();
+        memory = ledger.ports.memory();
+        readAhead = memory.lease(MemoryUse.READ_AHEAD);
         placedMs = ledger.ports.nowMs();
     }
 
-    Future<Taken> take(Take take) {
+    /** @param handed counts the events until the caller has them */
+    Future<Taken> take(Take take, Lease handed) {
+        verbs.admit(take.consumer());
         if (verbs.meet(take.consumer()).hasTicket(take.ticket()) || waiting.containsKey(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
         }
@@ -119,10 +136,17 @@ final class Takes {
             unfollow = ledger.source.follow(this::advanced);
         }
         woken.set(false);
-        Waiting next = new Waiting(take, ++ask, reads);
+        Waiting next = new Waiting(take.withoutAck(), handed, ++ask, reads);
         waiting.put(take.ticket(), next);
         serve();
         if (waiting.get(take.ticket()) == next) {
+            Lease place = memory.lease(MemoryUse.WAITING_TAKES);
+            if (!place.tryHold(WAITING_BYTES)) {
+                waiting.remove(take.ticket());
+                fail(next, memory.refusal(MemoryUse.WAITING_TAKES));
+                return next.answer.future();
+            }
+            next.answer.future().onComplete(ended -> place.release());
             next.cancelTimer = loop.schedule(next.waits() ? take.waitMs() : GroupLimits.WAIT_MS_MAX, () -> {
                 next.overdue = true;
                 serve();
@@ -148,7 +172,7 @@ final class Takes {
 
     /** Drops what was read ahead, because the position was set. */
     void moved() {
-        feed = null;
+        dropPages();
         ask++;
     }
 
@@ -160,9 +184,31 @@ final class Takes {
         rest();
     }
 
-    private void rest() {
+    private void dropPages() {
         feed = null;
         fetched = Map.of();
+        readAhead.release();
+    }
+
+    private void countPages() {
+        readAhead.hold((feed == null ? 0 : feed.keptBytes())
+                + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
+    }
+
+    /** Lets the pages give way to other requests. A take that is being collected keeps them, so that it comes to an end. */
+    private void offerPages() {
+        countPages();
+        if (!reading) {
+            readAhead.offer(() -> loop.post(() -> {
+                if (!reading) {
+                    dropPages();
+                }
+            }));
+        }
+    }
+
+    private void rest() {
+        dropPages();
         if (unfollow != null) {
             unfollow.run();
             unfollow = null;
@@ -201,17 +247,23 @@ final class Takes {
                 all.remove();
             }
         }
+        offerPages();
         setAlarm();
     }
 
     private Turn serve(Waiting next) {
         Take take = next.take;
+        Gap loss = group.stoppingLoss();
+        if (loss != null) {
+            fail(next, verbs.stoppedByPending(loss));
+            return Turn.ANSWERED;
+        }
         Offer offer = Offer.of(group, take);
         Throwable away = failedAsk == ask ? failure : null;
         boolean unfetched =
                 !offer.due().isEmpty() && !fetched.containsKey(offer.due().get(0).id);
         if (take.max() > 0 && unfetched) {
-            return away == null ? read(fetch(offer, take)) : nothing(next, away);
+            return away == null ? read(page -> fetch(offer, take, page)) : nothing(next, away);
         }
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
@@ -219,7 +271,8 @@ final class Takes {
         boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && ahead.hasNews());
         if (room > 0 && away == null && needsPage(next, ahead, room, hasNews)) {
             place(next, ahead, PLACE_MS);
-            return read(ahead.read(ask));
+            long asked = ask;
+            return read(page -> ahead.read(asked));
         }
         Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && untold.isEmpty() ? ahead.gapAhead() : null;
         if (stop != null) {
@@ -242,9 +295,10 @@ final class Takes {
         return Turn.ANSWERED;
     }
 
-    /** A take gets all that the stream had when the take came, up to its limits. Only a filter's search may be cut short. */
+    /** A take gets all that the stream had when the take came, up to its limits. Only a filter's search may be cut short, or any take while memory is short. */
     private boolean needsPage(Waiting next, Feed ahead, int room, boolean hasNews) {
-        if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())) {
+        if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
+                || (hasNews && !memory.hasSpare())) {
             return false;
         }
         long pages = reads - next.reads;
@@ -290,16 +344,10 @@ final class Takes {
         String cause = gap.reason() == Gap.Reason.RESET
                 ? "the stream's key was written anew"
                 : (hasEvents ? "some" : "the") + " events up to " + generation.idText(gap.to()) + " are missing";
-        String text = cause + " (" + gap.reason().text() + "), and on_gap is stop; "
-                + (hasEvents
-                        ? "set on_gap to continue to get the others, or move the group to skip them all"
-                        : "move the group to go on");
-        ledger.ports.notices().warn(ledger.id(group), text, Notices.STATE_MS);
-        fail(
-                next,
-                new Problem(Problem.Kind.EXPIRED, ledger.id(group) + ": " + text)
-                        .with("reason", gap.reason().text())
-                        .with("cursor", new Cursor(generation, gap.to()).toString()));
+        String advice = hasEvents
+                ? "set on_gap to continue to get the others, or move the group to skip them all"
+                : "move the group to go on";
+        fail(next, verbs.stopped(cause, gap.reason(), advice, gap.to()));
         return Turn.ANSWERED;
     }
 
@@ -309,7 +357,9 @@ final class Takes {
 
     private void answer(Waiting next, Handout handout, boolean more) {
         next.cancelTimer.run();
-        ledger.answer(handout.answer(ledger.source, more)).onComplete(next.answer);
+        Taken taken = handout.answer(ledger.source, more);
+        next.handed.hold(Pinned.bytes(taken.events()));
+        ledger.answer(taken).onComplete(next.answer);
     }
 
     /** A take's acknowledgements are stored before it fails. */
@@ -320,23 +370,31 @@ final class Takes {
 
     // ---- reading
 
-    private Future<Void> fetch(Offer offer, Take take) {
+    private Future<Void> fetch(Offer offer, Take take, Lease room) {
         List<Position> ids = offer.due().stream().map(kept -> kept.id).toList();
-        return Fetch.of(ledger.source, loop, ids, take.bytesMax()).map(found -> {
+        return Fetch.of(ledger, ids, take.bytesMax(), room).map(found -> {
+            if (!ledger.has(group)) {
+                return null;
+            }
             fetched = found.events;
-            Generation generation = ledger.source.id().generation();
-            for (Position id : ledger.has(group) ? verbs.miss(found.gone.keySet()) : List.<Position>of()) {
-                untold.add(new Gap(generation.lastBelow(id), id, Objects.requireNonNull(found.gone.get(id)), 1));
+            if (group.settings.stopsAtGap()) {
+                // The due events before a loss are delivered first.
+                verbs.stopAt(found.gone.headMap(ids.get(0), true));
+            } else {
+                verbs.miss(found.gone.keySet())
+                        .forEach(id -> untold.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
             }
             return null;
         });
     }
 
     /** Only the first read of a turn may go on at once, so that a long search doesn't hold the event loop. */
-    private Turn read(Future<Void> read) {
+    private Turn read(Function<Lease, Future<Void>> read) {
         long asked = ask;
         reads++;
-        Future<Void> noted = read.andThen(done -> {
+        countPages();
+        Future<Void> noted = ledger.withPage(readAhead.bytes(), read).andThen(done -> {
+            countPages();
             failure = done.cause();
             failedAsk = asked;
         });
@@ -350,6 +408,7 @@ final class Takes {
             // Takes that came during a failed read share its failure.
             failedAsk = done.failed() ? ask : failedAsk;
             serve();
+            offerPages();
         }));
         return Turn.READING;
     }

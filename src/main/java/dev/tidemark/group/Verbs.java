@@ -1,12 +1,21 @@
 package dev.tidemark.group;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +26,9 @@ final class Verbs {
     private static final long DELAY_MS_FIRST = 1_000;
     private static final long DELAY_MS_LAST = 300_000;
     private static final String USED_UP = "max_deliveries";
+
+    /** Number of consumers that a group may have even if others have used up the quota, until that is exceeded by half. */
+    private static final int CONSUMERS_ASSURED = 16;
 
     private final Ledger ledger;
     private final Group group;
@@ -40,14 +52,45 @@ final class Verbs {
         }
     }
 
+    /**
+     * Makes room for a consumer that is new, at the cost of an idle one.
+     *
+     * @throws Problem overloaded if there is no room
+     */
+    void admit(String consumer) {
+        if (group.consumers.containsKey(consumer)) {
+            return;
+        }
+        ClientMemory memory = ledger.ports.memory();
+        long quota = memory.quota(MemoryUse.CONSUMERS);
+        long needed = GroupLimits.consumerBytes(consumer);
+        long surplus = memory.bytes(MemoryUse.CONSUMERS)
+                + needed
+                - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
+        long bytesMax = group.consumerBytes - Math.min(surplus, needed);
+        while (group.consumerBytes > bytesMax) {
+            if (!forgetIdlest()) {
+                throw memory.refusal(MemoryUse.CONSUMERS);
+            }
+        }
+    }
+
+    /** Forgets the consumer without events that has been idle for longest. False if all have events. */
+    @CanIgnoreReturnValue
+    private boolean forgetIdlest() {
+        Optional<String> idlest = group.consumers.entrySet().stream()
+                .filter(known -> known.getValue().pending == 0)
+                .min(Comparator.comparingLong(known -> known.getValue().seenMs))
+                .map(Map.Entry::getKey);
+        idlest.ifPresent(name -> change(new Change.Leave(name)));
+        return idlest.isPresent();
+    }
+
     /** Notes a call of a consumer, and adds one that is new. */
     Holder meet(String consumer) {
         if (!group.consumers.containsKey(consumer)) {
             if (group.consumers.size() >= GroupLimits.CONSUMERS_MAX) {
-                group.consumers.entrySet().stream()
-                        .filter(known -> known.getValue().pending == 0)
-                        .min(Comparator.comparingLong(known -> known.getValue().seenMs))
-                        .ifPresent(idle -> change(new Change.Leave(idle.getKey())));
+                forgetIdlest();
             }
             change(new Change.Join(consumer));
         }
@@ -86,6 +129,36 @@ final class Verbs {
             warnOfLoss();
         }
         return missed;
+    }
+
+    /** Stops the group at the first of these events that is pending, if the group has {@code on_gap: stop}. */
+    void stopAt(NavigableMap<Position, Gap.Reason> gone) {
+        gone.entrySet().stream()
+                .filter(event -> group.pending.containsKey(event.getKey()))
+                .findFirst()
+                .ifPresent(event -> group.gone = gapOf(event.getKey(), event.getValue()));
+    }
+
+    Gap gapOf(Position id, Gap.Reason reason) {
+        return new Gap(ledger.source.id().generation().lastBelow(id), id, reason, 1);
+    }
+
+    /** The refusal of a group that the loss of a pending event has stopped. */
+    Problem stoppedByPending(Gap gone) {
+        return stopped(
+                "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
+                gone.reason(),
+                "move the group to go on",
+                group.position);
+    }
+
+    /** Warns that the group has stopped, and gives the refusal. A move to {@code cursor} ends the stop. */
+    Problem stopped(String cause, Gap.Reason reason, String advice, Position cursor) {
+        String text = cause + " (" + reason.text() + "), and on_gap is stop; " + advice;
+        ledger.ports.notices().warn(ledger.id(group), text, Notices.STATE_MS);
+        return new Problem(Problem.Kind.EXPIRED, ledger.id(group) + ": " + text)
+                .with("reason", reason.text())
+                .with("cursor", new Cursor(ledger.source.id().generation(), cursor).toString());
     }
 
     void warnOfLoss() {

@@ -1,6 +1,7 @@
 package dev.tidemark.group;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;
@@ -20,14 +21,29 @@ final class Views {
 
     /** @param looked the position up to which there is nothing to give */
     Future<GroupInfo> info(Position looked, boolean withConsumers) {
-        Source source = ledger.source;
-        return Pages.first(source, source.above(looked))
-                .transform(next -> ledger.answer(info(next.succeeded() ? next.result() : null, withConsumers)));
+        return ahead(looked, false).compose(ahead -> ledger.answer(info(ahead, withConsumers)));
     }
 
-    /** @param next null if the stream can't be read */
-    private GroupInfo info(Pages.@Nullable First next, boolean withConsumers) {
-        long lastOrdinal = ledger.source.lastOrdinal();
+    /**
+     * The stream after a group's position.
+     *
+     * @param next null if the stream can't be read
+     * @param idleOrdinal see {@link Reads.Glance#lastOrdinal}
+     */
+    record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
+
+    /** @param quiet true to leave an idle stream idle */
+    Future<Ahead> ahead(Position looked, boolean quiet) {
+        Source source = ledger.source;
+        return (quiet ? source.glance(looked) : source.above(looked).map(scan -> new Reads.Glance(scan, -1)))
+                .compose(glance -> Pages.first(source, Future.succeededFuture(glance.scan()))
+                        .map(next -> new Ahead(next, glance.lastOrdinal())))
+                .otherwise(new Ahead(null, -1));
+    }
+
+    GroupInfo info(Ahead ahead, boolean withConsumers) {
+        Pages.First next = ahead.next;
+        long lastOrdinal = Math.max(ahead.idleOrdinal, ledger.source.lastOrdinal());
         Position finish = ledger.source.finish();
         Position id = next == null || Objects.equals(next.id(), finish) ? null : next.id();
         Long behind = null;
@@ -60,7 +76,9 @@ final class Views {
         if (next == null) {
             return "the stream can't be read now";
         }
-        boolean atGap = group.reset || next.gapsMet().stream().anyMatch(gap -> !group.known.contains(KnownGap.of(gap)));
+        boolean atGap = group.reset
+                || group.stoppingLoss() != null
+                || next.gapsMet().stream().anyMatch(gap -> !group.known.contains(KnownGap.of(gap)));
         return atGap && group.settings.stopsAtGap()
                 ? "events are missing, and on_gap is stop; move the group to go on"
                 : group.fullness();

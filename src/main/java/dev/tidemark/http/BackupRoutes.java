@@ -9,6 +9,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.StreamCopy;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import java.util.List;
@@ -53,7 +54,7 @@ final class BackupRoutes {
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
                 backend.of(name, parameters).reads().copy(name, from).map(copy -> copy.inFormat(format)),
-                copy -> exchange.on(copy.next(), first -> {
+                copy -> exchange.on(next(exchange, copy), first -> {
                     if (first.length == 0) {
                         exchange.empty(204);
                     } else if (exchange.begin(Accept.JSON, -1)) {
@@ -75,7 +76,12 @@ final class BackupRoutes {
             exchange.last(Accept.JSON, new JsonOut(0));
         } else {
             JsonOut bytes = new JsonOut(piece.length).raw(piece, 0, piece.length);
-            exchange.piece(Accept.JSON, bytes, () -> exchange.on(copy.next(), next -> write(exchange, copy, next)));
+            exchange.piece(
+                    Accept.JSON, bytes, () -> exchange.on(next(exchange, copy), next -> write(exchange, copy, next)));
         }
+    }
+
+    private static Future<byte[]> next(Exchange exchange, StreamCopy copy) {
+        return exchange.page(exchange.pieceBytes(), 1, copy::next);
     }
 }

@@ -2,6 +2,7 @@ package dev.tidemark.http;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
@@ -181,6 +182,7 @@ public final class MemberRoutes {
         exchange.on(new DirectTail(spreading(name).map()).events(name, runs, limits.pageBytesMax()), found -> {
             List<Slice> events = found.events();
             long bytes = EventWriter.arrayBytes(events);
+            exchange.keeps(Pinned.bytes(events));
             exchange.inTurn(bytes, () -> {
                 JsonOut json = new JsonOut((int) bytes + 512)
                         .ascii("{\"stream\":")

@@ -4,6 +4,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -40,8 +41,7 @@ final class ReadRoutes {
             List.of("n", "view", "control", "member", "keys", "between", "filter");
     private static final List<String> RANGE_PARAMETERS =
             List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member", "filter");
-    /** Largest tail that is written whole, so that its events can go. */
-    private static final int WHOLE_BYTES_MAX = 256 << 10;
+
     /** Room for what stands around the events of a tail. */
     private static final int FRAME_BYTES = 1_536;
     /** Number of fields that an error names. */
@@ -93,6 +93,7 @@ final class ReadRoutes {
             boolean lines,
             boolean control) {
         long bytes = EventWriter.arrayBytes(tail.events());
+        exchange.keeps(Exchange.isSmall(bytes) ? 0 : Pinned.bytes(tail.events()));
         Seam known = tail.seam();
         if (lines && known == null && control && tail.events().isEmpty()) {
             // Only the seam tells whether the stream is finished.
@@ -136,7 +137,7 @@ final class ReadRoutes {
     }
 
     private static void tail(Exchange exchange, TailAnswer tail, @Nullable FoundTail found, long bytes, Seam seam) {
-        boolean whole = bytes <= WHOLE_BYTES_MAX;
+        boolean whole = bytes <= TailAnswer.SMALL_BYTES_MAX;
         JsonOut json = whole ? exchange.buffer(bytes + FRAME_BYTES) : new JsonOut(FRAME_BYTES);
         json.ascii("{\"stream\":").string(tail.stream().name().value()).ascii(",\"events\":[");
         if (whole) {
@@ -226,9 +227,10 @@ final class ReadRoutes {
     void event(Exchange exchange, StreamName name) {
         String id = exchange.target.last("id");
         String field = Parameters.of(exchange.target.query(), List.of("field")).text("field");
-        exchange.on(
-                backend.reads().event(name, id),
-                event -> exchange.inTurn(event.payload().length, () -> event(exchange, id, event, field)));
+        exchange.on(exchange.page(0, 1, () -> backend.reads().event(name, id)), event -> {
+            exchange.keeps(event.payload().length);
+            exchange.inTurn(event.payload().length, () -> event(exchange, id, event, field));
+        });
     }
 
     private static void event(Exchange exchange, String id, Event event, @Nullable String field) {

@@ -1,9 +1,12 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.runtime.ClientMemory;
+import io.vertx.core.Future;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The memory that the keepers of all shards of a process share ({@code memory.max}). Each takes what it needs. Any thread. */
@@ -14,8 +17,11 @@ public final class MemoryPool {
     /** The bytes of each running shard. A shard that has left counts no more, whatever it still gives back. */
     private volatile AtomicLong[] shares = {};
 
-    /** Number of pending and dead events in the groups of all shards. They have a limit of their own. */
-    public final AtomicLong groupEvents = new AtomicLong();
+    /** The memory for readers and consumers, which comes on top. */
+    public final ClientMemory clients;
+
+    /** For each shard, a call that counts the pending events of its groups, also of those that nobody has used since the start. */
+    public final Set<Supplier<Future<Void>>> groupCounts = new CopyOnWriteArraySet<>();
 
     /** The heap bytes that the streams of each shard count for. */
     final Set<AtomicLong> streams = new CopyOnWriteArraySet<>();
@@ -23,6 +29,15 @@ public final class MemoryPool {
     // Guarded by this object.
     private long wanted;
     private long wantedUntilNs;
+
+    /** A pool whose clients have no limit. */
+    public MemoryPool() {
+        this(ClientMemory.unlimited());
+    }
+
+    public MemoryPool(ClientMemory clients) {
+        this.clients = clients;
+    }
 
     synchronized void want(long bytes, long nowNs) {
         if (bytes >= wanted(nowNs)) {

@@ -27,6 +27,19 @@ public interface Reads {
      */
     Future<Scan> scan(StreamName name, PositionRange range);
 
+    /**
+     * Starts a read of the final events above a position, which doesn't count as a use of the stream. An idle stream is read from its archive.
+     *
+     * @param wasOpen true if the caller has seen the stream open, so that it is idle if it is closed now
+     */
+    default Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
+        return scan(name, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
+                .map(scan -> new Glance(scan, -1));
+    }
+
+    /** @param lastOrdinal that of the newest event, if the stream is idle and its ordinals rise with its ids; else -1 */
+    record Glance(Scan scan, long lastOrdinal) {}
+
     /** Number of the stream's final events. Fails if the live log is away. */
     Future<Long> length(StreamName name);
 
@@ -60,5 +73,15 @@ public interface Reads {
          * @param bytesMax the page ends with the event that reaches this many bytes of JSON
          */
         Future<ReadPage> next(int eventsMax, long bytesMax);
+
+        /** Number of members of which the scan reads a page at the same time. */
+        default int members() {
+            return 1;
+        }
+
+        /** Heap of the events that the scan has read ahead. */
+        default long keptBytes() {
+            return 0;
+        }
     }
 }

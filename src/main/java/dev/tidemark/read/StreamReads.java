@@ -21,8 +21,10 @@ import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.read.merge.TailRead;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
@@ -48,6 +50,7 @@ public final class StreamReads implements Reads, Audits.Port {
     public final ReadFigures figures = new ReadFigures();
     private final Ports ports;
     private final ReadPace pace;
+    private final ClientMemory memory;
     private final SeamRead seams;
     private final StreamFeeds feeds;
 
@@ -88,6 +91,11 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     public StreamReads(Ports ports, ReadPace pace) {
+        this(ports, pace, ClientMemory.unlimited());
+    }
+
+    public StreamReads(Ports ports, ReadPace pace, ClientMemory memory) {
+        this.memory = memory;
         this.ports = ports;
         this.pace = pace;
         seams = new SeamRead(ports.folds(), ports.clock());
@@ -96,9 +104,14 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return with(
-                name,
-                source -> tail(counted(source), n, view, bytesMax).map(answer -> upToDate(source.stream(), answer)));
+        long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TailRead.PAGE_BYTES);
+        return memory.collect(
+                MemoryUse.TAILS,
+                mostBytes,
+                room -> with(name, source -> {
+                    source.collectIn(room);
+                    return tail(counted(source), n, view, bytesMax).map(answer -> upToDate(source.stream(), answer));
+                }));
     }
 
     /** Marks the answer if events may have come that memory doesn't show. */
@@ -159,6 +172,20 @@ public final class StreamReads implements Reads, Audits.Port {
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
         return with(name, source -> RangeRead.start(counted(source), range));
+    }
+
+    @Override
+    public Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
+        return look(name, source -> {
+            LiveStream stream = source.stream();
+            if (source.snapshot().isOpen() || !(wasOpen || stream.isIdle())) {
+                return RangeRead.start(source, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
+                        .map(scan -> new Glance(scan, -1));
+            }
+            return Future.succeededFuture(new Glance(
+                    RangeRead.ofArchive(source, after),
+                    stream.settings().arrivesInOrder() ? source.archive().lastOrdinal(0) : -1));
+        });
     }
 
     @Override
@@ -357,6 +384,9 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private StreamSource source(LiveStream stream, Workers workers) {
-        return new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
+        StreamSource source =
+                new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
+        source.drawOn(memory);
+        return source;
     }
 }

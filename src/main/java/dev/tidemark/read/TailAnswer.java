@@ -22,6 +22,9 @@ public record TailAnswer(
         long behind,
         Cursor cursor,
         @Nullable Seam seam) {
+    /** Largest tail from memory that is written at once, and so never waits for room. */
+    public static final int SMALL_BYTES_MAX = 256 << 10;
+
     public TailAnswer(StreamId stream, List<Slice> events, boolean complete, long behind, Cursor cursor) {
         this(stream, events, complete, behind, cursor, null);
     }

@@ -21,6 +21,16 @@ public interface Feed {
      */
     Future<ReadPage> next(int eventsMax, long bytesMax, long waitMs);
 
+    /** Number of members of which the feed reads a page at the same time. */
+    default int members() {
+        return 1;
+    }
+
+    /** Heap of the events that the feed has read ahead. */
+    default long keptBytes() {
+        return 0;
+    }
+
     /** The newest seam that came with a page; the start's seam before that. */
     Seam seam();
 

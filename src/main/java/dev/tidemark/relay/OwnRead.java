@@ -5,12 +5,17 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadProblems;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads for one subscriber that the ring can't serve: a page at a time, when the shard's gate lets it. At most one page waits for the
- * subscriber. Belongs to the subscriber's loop.
+ * Reads for one subscriber that the ring can't serve: a page at a time, when there is room and the shard's gate lets it.
+ * Belongs to the subscriber's loop.
  */
 final class OwnRead {
     /** Failed reads in a row after which the subscription ends. Those while the owner or its live log is away don't count. */
@@ -22,6 +27,8 @@ final class OwnRead {
     private final Gates.Gate gate;
     /** Called when there may be a page, a problem, or a reason to read again. */
     private final Runnable wake;
+
+    private final Lease readAhead;
 
     private boolean reading;
     private boolean closed;
@@ -41,6 +48,7 @@ final class OwnRead {
         this.branch = branch;
         this.feed = feed;
         this.wake = wake;
+        readAhead = relays.memory.lease(MemoryUse.READ_AHEAD);
         gate = relays.reads.of(branch.relay.key.stream().name());
     }
 
@@ -66,41 +74,39 @@ final class OwnRead {
         return taken;
     }
 
-    /** Notes that the page isn't taken at once. More events may have come when it is. */
-    void hold() {
-        if (page != null) {
-            page = new ReadPage(page.events(), page.gaps(), page.cursor(), false, false, page.complete());
-            atEnd = false;
-        }
-    }
-
     /** Asks for the page behind a cursor, unless that would be in vain for now. */
     @SuppressWarnings("ReferenceEquality") // each page of the relay makes new news
     void request(Cursor at) {
         if (!isBusy() && !resting && !(atEnd && seen == branch.relay.news())) {
             reading = true;
-            gate.enter(branch.loop, () -> read(at));
+            long bytes = relays.memory.pageBytes(relays.pace.batchBytes(), feed.members());
+            relays.memory
+                    .with(new ClientMemory.Demand(MemoryUse.READS, bytes, readAhead.bytes(), true), room -> {
+                        Promise<ReadPage> next = Promise.promise();
+                        gate.enter(branch.loop, () -> read().onComplete(next));
+                        return next.future();
+                    })
+                    .onComplete(next -> ended(next, at));
         }
     }
 
-    private void read(Cursor at) {
-        if (closed) {
-            gate.leave();
-            feed.close();
-            return;
-        }
+    private Future<ReadPage> read() {
         seen = branch.relay.news();
-        Relays.attempt(() -> feed.next(relays.pace.batchEvents(), relays.pace.batchBytes(), 0))
-                .onComplete(next -> {
-                    gate.leave();
-                    reading = false;
-                    if (closed) {
-                        feed.close();
-                    } else {
-                        arrived(next, at);
-                        wake.run();
-                    }
-                });
+        return closed
+                ? Future.failedFuture("the subscriber has gone")
+                : Relays.attempt(() -> feed.next(relays.pace.batchEvents(), relays.pace.batchBytes(), 0));
+    }
+
+    private void ended(AsyncResult<ReadPage> next, Cursor at) {
+        gate.leave();
+        reading = false;
+        if (closed) {
+            close();
+        } else {
+            readAhead.hold(feed.keptBytes());
+            arrived(next, at);
+            wake.run();
+        }
     }
 
     private void arrived(AsyncResult<ReadPage> next, Cursor at) {
@@ -144,6 +150,7 @@ final class OwnRead {
         page = null;
         if (!reading) {
             feed.close();
+            readAhead.release();
         }
     }
 }

@@ -170,9 +170,8 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         if (paused) {
-            if (own != null) {
-                own.hold();
-            }
+            // A pause may last for ever, so nothing is kept for it.
+            endOwnRead();
             return;
         }
         Relay.News news = of.branch.news();
@@ -206,6 +205,7 @@ final class RelayedSubscription implements Subscription {
             }
             return;
         }
+        fromEarliest &= page.cursor().equals(at);
         give(Parcel.of(of.branch.relay.places, at, page, read.earliest()));
         if (page.bounded()) {
             caughtUp();
@@ -351,6 +351,7 @@ final class RelayedSubscription implements Subscription {
     @Override
     public void pause() {
         paused = true;
+        run();
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -52,6 +53,7 @@ public final class Relays {
     final Owners owners;
     final ReadPace pace;
     final Gates reads;
+    final ClientMemory memory;
     final AtomicLong bytes;
     final AtomicLong subscriptions = new AtomicLong();
     final AtomicLong behind = new AtomicLong();
@@ -65,7 +67,14 @@ public final class Relays {
 
     /** @param bytes counts the heap that the rings take */
     public Relays(
-            Upstream upstream, Owners owners, Options options, AtomicLong bytes, EventLoop.Current loops, Clock clock) {
+            Upstream upstream,
+            Owners owners,
+            Options options,
+            AtomicLong bytes,
+            ClientMemory memory,
+            EventLoop.Current loops,
+            Clock clock) {
+        this.memory = memory;
         this.upstream = upstream;
         this.owners = owners;
         this.options = options;

@@ -8,6 +8,7 @@ import dev.tidemark.remote.wire.Operation;
 import dev.tidemark.remote.wire.Operations;
 import dev.tidemark.remote.wire.WireIn;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Context;
@@ -49,7 +50,12 @@ public final class LinkedShards implements Shards {
      * @param holdMs {@code cluster.hold}
      */
     public record Ports(
-            ShardPlaces places, Map<Integer, ServedShard> served, Dialer dialer, long holdMs, Clock clock) {}
+            ShardPlaces places,
+            Map<Integer, ServedShard> served,
+            Dialer dialer,
+            long holdMs,
+            ClientMemory memory,
+            Clock clock) {}
 
     /**
      * @param interfaces all that can be called
@@ -241,6 +247,7 @@ public final class LinkedShards implements Shards {
      * @return completes when the connection has ended
      */
     public Future<Void> answer(LinkSocket socket, Future<?> stop) {
-        return new IncomingLink(vertx.getOrCreateContext(), socket, operations, this::here, figures).run(stop);
+        return new IncomingLink(vertx.getOrCreateContext(), socket, operations, this::here, figures, ports.memory())
+                .run(stop);
     }
 }

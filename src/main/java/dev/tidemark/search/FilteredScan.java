@@ -36,6 +36,16 @@ final class FilteredScan implements Reads.Scan {
         return thinned.next(eventsMax, Math.min(bytesMax, Search.TURN_BYTES)).map(this::matches);
     }
 
+    @Override
+    public int members() {
+        return thinned.members();
+    }
+
+    @Override
+    public long keptBytes() {
+        return thinned.keptBytes();
+    }
+
     private ReadPage matches(ReadPage looked) {
         ReadPage page = looked.keeping(sieve.keep(looked.events()));
         int count = Slice.count(page.events());

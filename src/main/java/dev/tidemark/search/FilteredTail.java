@@ -1,6 +1,7 @@
 package dev.tidemark.search;
 
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -12,6 +13,7 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -37,6 +39,10 @@ final class FilteredTail {
 
     private final List<Gap> gaps = new ArrayList<>();
     private final OlderMatches older = new OlderMatches();
+    private final Lease room;
+    /** Heap of the pages with matches. */
+    private long keptBytes;
+
     private long foundBytes;
     /** True if fewer than {@code n} matches are kept, because the answer would be too large. */
     private boolean full;
@@ -45,7 +51,8 @@ final class FilteredTail {
     private long searchedBytes;
     private boolean complete = true;
 
-    FilteredTail(Search search, int n, View view, long bytesMax) {
+    FilteredTail(Search search, int n, View view, long bytesMax, Lease room) {
+        this.room = room;
         this.search = search;
         this.n = n;
         this.view = view;
@@ -106,7 +113,12 @@ final class FilteredTail {
             last.fail(new Problem(Problem.Kind.UNAVAILABLE, "the client of the search has gone"));
             return;
         }
-        scan.next(Search.TURN_EVENTS, descending ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES)
+        Future.succeededFuture()
+                .compose(begun -> {
+                    room.need(keptBytes + search.memory().pageBytes(Search.TURN_BYTES, scan.members()));
+                    return scan.next(
+                            Search.TURN_EVENTS, descending ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES);
+                })
                 .onFailure(last::fail)
                 .onSuccess(page -> search.client().later(() -> {
                     take(page);
@@ -123,11 +135,16 @@ final class FilteredTail {
         gaps.addAll(page.gaps());
         searchedEvents += Slice.count(page.events()) + page.skipped().events();
         searchedBytes += page.searchedBytes();
+        // Events that aren't final come in any order, so each is a slice of its own.
+        List<Slice> matches = new ArrayList<>();
         for (Slice slice : page.events()) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                add(new Slice(slice.chunk(), i, i + 1));
+                matches.add(new Slice(slice.chunk(), i, i + 1));
             }
         }
+        matches.sort(Comparator.comparing(Slice::first));
+        Pinned.compact(matches).forEach(this::add);
+        keptBytes = matches.isEmpty() ? keptBytes : Pinned.bytes(List.copyOf(found.values()));
     }
 
     private void add(Slice event) {

@@ -15,4 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param searchedEvents number of events that were looked at
  */
 public record FoundTail(
-        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents, OlderMatches older) {}
+        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents, OlderMatches older) {
+
+    /** The same result for a subscriber, which reads the events again. */
+    FoundTail withoutEvents() {
+        return new FoundTail(
+                new TailAnswer(tail.stream(), List.of(), tail.complete(), tail.behind(), tail.cursor(), tail.seam()),
+                gaps,
+                next,
+                searchedEvents,
+                older);
+    }
+}

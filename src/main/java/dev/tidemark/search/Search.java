@@ -8,13 +8,16 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 
 /**
  * The reads of one client in one stream, with one filter. A filter changes which events are given, and never ids, cursors, order or gaps.
  * A cursor tells how far the search has looked. Used on the client's event loop.
  */
-public record Search(Reads reads, StreamName name, Filter filter, Client client, SearchFigures figures) {
+public record Search(
+        Reads reads, StreamName name, Filter filter, Client client, SearchFigures figures, ClientMemory memory) {
     /** Most bytes of JSON that are filtered in one turn of an event loop, besides one event. */
     static final int TURN_BYTES = 256 << 10;
 
@@ -46,7 +49,9 @@ public record Search(Reads reads, StreamName name, Filter filter, Client client,
      * @param bytesMax bytes of JSON after which the search of final events stops
      */
     public Future<FoundTail> tail(int n, View view, long bytesMax) {
-        return new FilteredTail(this, n, view, bytesMax).read();
+        long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TURN_BYTES);
+        return memory.collect(
+                MemoryUse.TAILS, mostBytes, room -> new FilteredTail(this, n, view, bytesMax, room).read());
     }
 
     /**

@@ -31,6 +31,7 @@ import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
@@ -210,16 +211,17 @@ final class ClusterNode extends Service {
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
-        Edges edges = new Edges(vertx, configuration, clock);
+        ClientMemory clients = shards.memory().clients;
+        Edges edges = new Edges(vertx, configuration, clients, clock);
         shards.lookAtDisk();
         NodeTrust trust = NodeTrust.read(vertx, configuration.fileOrNull(ConfigurationKey.CLUSTER_CA));
         LinkDialer dialer = new LinkDialer(vertx, node, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
         long holdMs = configuration.get(ConfigurationKey.CLUSTER_HOLD);
         LinkedShards calls = new LinkedShards(
-                vertx, Shard.CALLS, new LinkedShards.Ports(node, shards.called(), dialer, holdMs, clock));
+                vertx, Shard.CALLS, new LinkedShards.Ports(node, shards.called(), dialer, holdMs, clients, clock));
         long tailMs = configuration.get(ConfigurationKey.TAIL_TIMEOUT);
         VertxLoops loops = new VertxLoops(vertx);
-        SpreadPorts cluster = new SpreadPorts(calls, loops, callers, clock, holdMs, tailMs);
+        SpreadPorts cluster = new SpreadPorts(calls, loops, callers, clock, holdMs, tailMs, clients);
         SpreadMap spreads = new SpreadMap(cluster, shards::members);
         Upstream upstream = new SpreadUpstream(spreads, new ShardUpstream(calls, loops));
         Relays relays = NodeRelays.of(
@@ -228,7 +230,7 @@ final class ClusterNode extends Service {
         SpreadReads reads = new SpreadReads(spreads, streams, streams);
         shards.join(cluster, reads);
         Groups groups = new RoutedGroups(name -> calls.at(Shards.home(name, calls.count()), Groups.class));
-        Consumer<Scrape> process = new ProcessMetrics(edges.view())::measure;
+        Consumer<Scrape> process = new ProcessMetrics(edges.view(), clients)::measure;
         Health health = new NodeHealth(
                 shards.served(),
                 node,

@@ -21,6 +21,7 @@ import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.resp.command.Writing;
 import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -68,18 +69,18 @@ final class Edges {
     private volatile String notRenewed = "";
 
     private final ConnectionMemory waiting;
-    private final ConnectionMemory events;
+
     private final ClientLimits limits;
     private final PortNotices respNotices;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
     /** Checks the keys of TLS, and reads tokens and keys. Blocks. */
-    Edges(Vertx vertx, Configuration configuration, Clock clock) {
-        this(vertx, configuration, access(vertx, configuration, clock), clock);
+    Edges(Vertx vertx, Configuration configuration, ClientMemory clients, Clock clock) {
+        this(vertx, configuration, access(vertx, configuration, clock), clients, clock);
     }
 
-    Edges(Vertx vertx, Configuration configuration, AccessControl access, Clock clock) {
+    Edges(Vertx vertx, Configuration configuration, AccessControl access, ClientMemory clients, Clock clock) {
         this.vertx = vertx;
         this.configuration = configuration;
         this.access = access;
@@ -92,8 +93,8 @@ final class Edges {
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
         respNotices = new PortNotices(clock);
-        waiting = settings.connectionMemory(clock);
-        events = settings.eventMemory(clock);
+        
+        waiting = settings.connectionMemory(clients, clock);
         this.certificates = Stream.of(
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,
                         ConfigurationKey.HTTP_TLS_KEY,
@@ -145,7 +146,7 @@ final class Edges {
         }
 
         int count = Runtime.getRuntime().availableProcessors();
-        Connections connections = new Connections(settings.httpConnectionsMax(), waiting, events);
+        Connections connections = new Connections(settings.httpConnectionsMax(), waiting);
         Future<Void> http = deployHttp(count, backend, null, options, connections);
         return respOptions == null
                 ? http
@@ -159,8 +160,7 @@ final class Edges {
     Future<Void> deployOnLoopback(Backend backend) {
         try {
             HttpOptions options = settings.http().forNodes(LOOPBACK, FreePorts.find(LOOPBACK), false);
-            return deployHttp(
-                    1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting, events));
+            return deployHttp(1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting));
         } catch (IOException e) {
             return Future.failedFuture(e);
         }
@@ -169,7 +169,7 @@ final class Edges {
     /** Opens one of a node's two ports, on each of its event loops. */
     Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
         int connectionsMax = front.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
-        Connections connections = new Connections(connectionsMax, waiting, events);
+        Connections connections = new Connections(connectionsMax, waiting);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
     }
 
@@ -188,7 +188,7 @@ final class Edges {
 
     /** Opens the port for Redis clients, on so many event loops. */
     Future<Void> deployResp(int count, Backend backend, Writes writes, Keyspace keyspace, RespOptions options) {
-        Connections connections = new Connections(settings.respConnectionsMax(), waiting, events);
+        Connections connections = new Connections(settings.respConnectionsMax(), waiting);
         Writing writing = configuration.get(ConfigurationKey.RESP_WRITE)
                 ? new Writing(writes, backend.groups(), configuration.limits())
                 : null;

@@ -33,6 +33,12 @@ final class NodeRelays {
             }
         };
         return new Relays(
-                upstream, owners, Relays.Options.of(memoryMax, places.shards()), memory.newShare(), loops, clock);
+                upstream,
+                owners,
+                Relays.Options.of(memoryMax, places.shards()),
+                memory.newShare(),
+                memory.clients,
+                loops,
+                clock);
     }
 }

@@ -4,6 +4,8 @@ import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.http.Health;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -23,6 +25,7 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock) impleme
                 configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                 this,
                 formats,
+                new MemoryPool(ClientMemory.ofHeap(vertx, configuration.limits(), clock)),
                 clock);
     }
 

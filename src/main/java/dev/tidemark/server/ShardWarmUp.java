@@ -5,6 +5,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ShardSettings;
@@ -66,7 +67,7 @@ final class ShardWarmUp {
         Clock clock = node.clock();
         AccessControl access =
                 node.configuration().isOpen() ? AccessControl.open(vertx, clock) : AccessControl.closed(vertx, clock);
-        Edges edges = new Edges(vertx, node.configuration(), access, clock);
+        Edges edges = new Edges(vertx, node.configuration(), access, ClientMemory.unlimited(), clock);
         return edges.deployOnLoopback(started.shard().backend(node.health(started)))
                 .map(edges);
     }

@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -24,10 +25,12 @@ import org.jspecify.annotations.Nullable;
 /** A server of its own: one shard on the data directory, and the ports for clients. A stop closes the ports first, then folds the rest. */
 final class SingleServer extends Service {
 
+    private final ClientMemory clients;
     private volatile @Nullable Shard running;
 
     SingleServer(Vertx vertx, Configuration configuration, Clock clock) {
         super(vertx, configuration, clock);
+        clients = ClientMemory.ofHeap(vertx, configuration.limits(), clock);
     }
 
     @Override
@@ -35,7 +38,7 @@ final class SingleServer extends Service {
         ShardOptions options = new ShardSettings(configuration).ofServer();
         return vertx.executeBlocking(this::newEdges)
                 .compose(edges -> LocalState.open(vertx, options, data, steps, clock)
-                        .compose(state -> Shard.start(vertx, options, state, new MemoryPool(), steps, clock)
+                        .compose(state -> Shard.start(vertx, options, state, new MemoryPool(clients), steps, clock)
                                 .compose(shard -> serve(
                                         shard, edges, state.found().listing().streams()))));
     }
@@ -43,7 +46,7 @@ final class SingleServer extends Service {
     /** Blocks. */
     private Edges newEdges() {
         FreePorts.check(configuration);
-        return new Edges(vertx, configuration, clock);
+        return new Edges(vertx, configuration, clients, clock);
     }
 
     private Future<Void> serve(Shard shard, Edges edges, List<StreamRecord> streams) {
@@ -53,7 +56,7 @@ final class SingleServer extends Service {
         Health health = new HealthChecks(
                 shard.figures(),
                 configuration,
-                new ProcessMetrics(edges.view())::measure,
+                new ProcessMetrics(edges.view(), clients)::measure,
                 edges::warnings,
                 clock,
                 steps::areStopping);

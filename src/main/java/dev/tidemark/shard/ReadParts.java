@@ -2,7 +2,9 @@ package dev.tidemark.shard;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.StreamReads;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
@@ -17,21 +19,25 @@ record ReadParts(Shard shard) {
     /** Searches may take half of the cores. */
     private static final int SEARCH_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
-    StreamReads reads(ManagedLiveLog managed, ToLongFunction<LiveStream> behind, long tailTimeoutMs) {
+    StreamReads reads(
+            ManagedLiveLog managed, ToLongFunction<LiveStream> behind, long tailTimeoutMs, ClientMemory memory) {
         Workers workers = Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
-        return new StreamReads(new StreamReads.Ports(
-                shard.streams,
-                this::readable,
-                managed,
-                workers,
-                shard.tier == null ? Objects.requireNonNullElse(shard.interim, workers) : shard.tier.reads,
-                Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
-                shard.keepers,
-                tailTimeoutMs,
-                new VertxLoops(shard.vertx),
-                shard.fold::status,
-                behind,
-                shard.clock));
+        return new StreamReads(
+                new StreamReads.Ports(
+                        shard.streams,
+                        this::readable,
+                        managed,
+                        workers,
+                        shard.tier == null ? Objects.requireNonNullElse(shard.interim, workers) : shard.tier.reads,
+                        Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
+                        shard.keepers,
+                        tailTimeoutMs,
+                        new VertxLoops(shard.vertx),
+                        shard.fold::status,
+                        behind,
+                        shard.clock),
+                ReadPace.DEFAULT,
+                memory);
     }
 
     private ArchiveReader readable(LiveStream stream) {

@@ -239,7 +239,7 @@ public final class Shard {
                 this::redisMemory,
                 clock,
                 options.foldMaxLagMs());
-        reads = new ReadParts(this).reads(managed, sources::behind, options.tailTimeoutMs());
+        reads = new ReadParts(this).reads(managed, sources::behind, options.tailTimeoutMs(), memory.clients);
         audits = new Audits(streams::view, reads, options.shards(), clock);
         journals = new ShardJournals(new ShardJournals.Ports(
                 new JournalDirectory(streams),
@@ -309,7 +309,11 @@ public final class Shard {
         List<EventLoop> loops = Stream.generate(() -> VertxLoops.of(((VertxInternal) vertx).createEventLoopContext()))
                 .limit(options.keepers())
                 .toList();
-        ShardGroups all = new ShardGroups(journals, loops, callers, clock, memory.groupEvents);
+        ShardGroups all = new ShardGroups(journals, loops, callers, clock, memory.clients, memory.groupCounts);
+        steps.undoBy(() -> {
+            all.stop();
+            return Future.succeededFuture();
+        });
         streams.watch(stream -> all.changed(stream.name().owner()));
         return all;
     }

@@ -5,6 +5,8 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -78,10 +80,15 @@ public final class DirectTail {
                 }
             }
             long share = bytesMax / Math.max(1, runs.size());
-            return stream.askAll(stream.ports.tailTimeoutMs(), member -> {
-                        Run run = byMember.get(member);
-                        return run == null ? null : SpreadTail.between(stream, run.first, run.last, share);
-                    })
+            // A client names the runs, and not their size.
+            return stream.ports
+                    .memory()
+                    .with(
+                            new ClientMemory.Demand(MemoryUse.TAILS, bytesMax),
+                            room -> stream.askAll(stream.ports.tailTimeoutMs(), member -> {
+                                Run run = byMember.get(member);
+                                return run == null ? null : SpreadTail.between(stream, run.first, run.last, share);
+                            }))
                     .map(found -> new Found(
                             stream.spread,
                             runs.stream()

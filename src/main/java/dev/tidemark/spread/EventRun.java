@@ -1,13 +1,14 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 
 /** Goes through the events of some slices, none of them empty. */
 final class EventRun {
-    private final List<Slice> slices;
+    private List<Slice> slices;
     private final int step;
     private int slice;
     private int index;
@@ -30,6 +31,8 @@ final class EventRun {
         slice = next;
         if (!isEmpty()) {
             index = step > 0 ? slices.get(slice).from() : slices.get(slice).to() - 1;
+        } else {
+            slices = List.of();
         }
     }
 
@@ -60,5 +63,10 @@ final class EventRun {
     /** The event in a slice of its own. */
     Slice alone() {
         return new Slice(chunk(), index, index + 1);
+    }
+
+    /** Heap that the run keeps. */
+    long keptBytes() {
+        return Pinned.bytes(slices);
     }
 }

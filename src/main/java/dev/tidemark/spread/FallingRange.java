@@ -98,6 +98,16 @@ final class FallingRange implements Reads.Scan {
         return merged(eventsMax, bytesMax).map(page -> page.skipping(skipped));
     }
 
+    @Override
+    public int members() {
+        return stream.members();
+    }
+
+    @Override
+    public long keptBytes() {
+        return parts.stream().mapToLong(part -> part.events.keptBytes()).sum();
+    }
+
     private Future<ReadPage> merged(int eventsMax, long bytesMax) {
         PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
         if (limit == 0 || parts.stream().noneMatch(Part::isWanted)) {

@@ -41,6 +41,11 @@ final class RisingMerge {
         }
     }
 
+    /** Heap of the events in the lanes. */
+    long keptBytes() {
+        return lanes.stream().mapToLong(lane -> lane.events.keptBytes()).sum();
+    }
+
     Cursor cursor() {
         return place.cursor();
     }

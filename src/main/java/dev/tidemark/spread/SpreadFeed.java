@@ -297,6 +297,16 @@ final class SpreadFeed implements Feed {
     // ---- for heartbeats
 
     @Override
+    public int members() {
+        return stream.members();
+    }
+
+    @Override
+    public long keptBytes() {
+        return merge == null ? 0 : merge.keptBytes();
+    }
+
+    @Override
     public Seam seam() {
         return sources.stream().anyMatch(source -> source.state.isEmpty() && !source.away)
                 ? firstSeam

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.AsyncResult;
@@ -22,7 +23,13 @@ import java.util.function.Supplier;
  * @param tailTimeoutMs the same for a tail: {@code tail_timeout}
  */
 public record SpreadPorts(
-        Shards shards, EventLoop.Current loops, CallerContext callers, Clock clock, long holdMs, long tailTimeoutMs) {
+        Shards shards,
+        EventLoop.Current loops,
+        CallerContext callers,
+        Clock clock,
+        long holdMs,
+        long tailTimeoutMs,
+        ClientMemory memory) {
     /** Longest wait for a page of a range, which a member may have to fetch from the tier. Its call fails sooner if it has no owner. */
     static final long PAGE_MS = 60_000;
 
@@ -31,6 +38,17 @@ public record SpreadPorts(
 
     public SpreadPorts {
         holdMs = Math.max(holdMs, HOLD_MS_MIN);
+    }
+
+    /** Surroundings without a limit on memory. */
+    public SpreadPorts(
+            Shards shards,
+            EventLoop.Current loops,
+            CallerContext callers,
+            Clock clock,
+            long holdMs,
+            long tailTimeoutMs) {
+        this(shards, loops, callers, clock, holdMs, tailTimeoutMs, ClientMemory.unlimited());
     }
 
     /** The record that has a name in a shard. */

@@ -131,6 +131,16 @@ final class SpreadRange implements Reads.Scan {
         return merged(eventsMax, bytesMax).map(page -> page.skipping(skipped));
     }
 
+    @Override
+    public int members() {
+        return stream.members();
+    }
+
+    @Override
+    public long keptBytes() {
+        return merge.keptBytes();
+    }
+
     private Future<ReadPage> merged(int eventsMax, long bytesMax) {
         PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
         RisingMerge.Taken taken = merge.take(size, lane -> lane.atEnd);

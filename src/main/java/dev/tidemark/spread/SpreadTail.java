@@ -2,6 +2,7 @@ package dev.tidemark.spread;
 
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
@@ -10,6 +11,8 @@ import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,7 +44,8 @@ final class SpreadTail {
     private final View view;
     private final long bytesMax;
     private final long timeoutMs;
-    private final long beganNs;
+    /** Start of the time-out. A wait for memory moves it, because that is no silence of a member. */
+    private long beganNs;
 
     /** @param timeoutMs longest time that a member may take, for all phases together */
     SpreadTail(SpreadStream stream, int n, View view, long bytesMax, long timeoutMs) {
@@ -76,7 +80,19 @@ final class SpreadTail {
     }
 
     Future<TailAnswer> read() {
-        return choose().compose(this::fetch);
+        return choose().compose(choice -> {
+            // The members' pages, and their copy with the cursors of the whole stream.
+            long bytes = 2 * choice.keys.stream().mapToLong(Key::bytes).sum();
+            long askedNs = stream.ports.clock().monotonicNs();
+            return stream.ports
+                    .memory()
+                    .with(
+                            new ClientMemory.Demand(MemoryUse.TAILS, bytes <= TailAnswer.SMALL_BYTES_MAX ? 0 : bytes),
+                            room -> {
+                                beganNs += stream.ports.clock().monotonicNs() - askedNs;
+                                return fetch(choice);
+                            });
+        });
     }
 
     private long leftMs() {
@@ -187,12 +203,12 @@ final class SpreadTail {
             long room = bytesMax - Slice.jsonBytes(page.events());
             boolean hasFirst =
                     !page.events().isEmpty() && page.events().get(0).first().equals(first);
+            List<Slice> newer = Pinned.compact(page.events());
             if (page.end() || hasFirst || room <= 0 || !rest.isBefore(last) || rest.isBefore(first)) {
-                return Future.succeededFuture(page.events());
+                return Future.succeededFuture(newer);
             }
             return between(stream, member, first, rest, room)
-                    .map(older -> Stream.concat(older.stream(), page.events().stream())
-                            .toList());
+                    .map(older -> Stream.concat(older.stream(), newer.stream()).toList());
         });
     }
 
@@ -248,8 +264,12 @@ final class SpreadTail {
                     event.first(),
                     event.chunk().entry(event.from()));
         }
-        ChunkBuilder given =
-                ChunkBuilder.inGivenOrder(spread.generation(), events.size(), (int) Slice.jsonBytes(events) + 512);
+        ChunkBuilder given = ChunkBuilder.inGivenOrder(
+                spread.generation(),
+                events.size(),
+                (int) Slice.jsonBytes(events)
+                        + 512
+                        + events.size() * (MARK_BYTES + 2 * spread.members() * Cursor.FLOOR_LENGTH));
         for (int i = 0; i < cursors.length; i++) {
             Slice event = events.get(i);
             given.addGiven(

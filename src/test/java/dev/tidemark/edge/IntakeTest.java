@@ -10,6 +10,7 @@ import dev.tidemark.http.exchange.ClientConnection;
 import dev.tidemark.http.exchange.RequestDecoder;
 import dev.tidemark.http.follow.FrameDecoder;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.MemoryUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class IntakeTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final ConnectionMemory memory = new ConnectionMemory(1 << 20, () -> Long.MAX_VALUE, Clock.system());
-    private final Connections connections = new Connections(1, memory, memory);
+    private final Connections connections = new Connections(1, memory);
     private final TurnWatch turns = new TurnWatch();
 
     IntakeTest() {
@@ -152,7 +153,7 @@ class IntakeTest {
         new Random(1).nextBytes(sent);
         channel.write(Unpooled.wrappedBuffer(sent));
         assertTrue(channel.pipeline().get(Intake.class).waitingBytes() >= sent.length);
-        assertEquals(sent.length, memory.held());
+        assertEquals(sent.length, memory.clients.bytes(MemoryUse.RESPONSES));
         channel.flush();
         HeapOutput output = channel.readOutbound();
         ByteArrayOutputStream taken = new ByteArrayOutputStream();
@@ -163,7 +164,7 @@ class IntakeTest {
         }
         output.release();
         assertArrayEquals(sent, taken.toByteArray());
-        assertEquals(0, memory.held());
+        assertEquals(0, memory.clients.bytes(MemoryUse.RESPONSES));
     }
 
     /** Takes at most 50,000 bytes at a time, and only what lies outside the heap. */
@@ -195,7 +196,8 @@ class IntakeTest {
             }
         });
         ConnectionMemory.Share other = memory.share(() -> {});
-        channel.pipeline().get(Intake.class).keepsEvents(600 << 10);
+        channel.write(Unpooled.directBuffer(600 << 10).writeZero(600 << 10));
+        channel.pipeline().get(Intake.class).count();
         other.holds(600 << 10);
         channel.runPendingTasks();
         assertFalse(channel.isOpen());

@@ -7,18 +7,19 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.World;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** The real groups of one process, over a simulated stream with its real reads, and a journal whose appends take time and may fail. */
 final class GroupProcess implements GroupStore, JournalLog, EventLoop {
 
     final ShardGroups groups;
-    final AtomicLong kept = new AtomicLong();
+    final ClientMemory memory = ClientMemory.unlimited();
     private final World world;
     private final StoredJournal journal;
     private final Random random;
@@ -42,7 +43,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
         this.random = random;
         this.mutant = mutant;
         source = new StoredSource(world, reads(world.reads()), () -> this);
-        groups = new ShardGroups(this, List.of(this), Promise::promise, world, kept);
+        groups = new ShardGroups(this, List.of(this), Promise::promise, world, memory, new HashSet<>());
     }
 
     /** Makes pages of any size, as real ones are. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.World;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -408,7 +409,7 @@ final class GroupSimulation {
         groups.forEach(this::wake);
         world.elapse(40_000).drain().elapse(40_000).drain();
         assertEquals(0, owner().timers, "an idle group has a timer");
-        assertEquals(0, owner().kept.get(), "events count as kept");
+        assertEquals(0, owner().memory.bytes(MemoryUse.PENDING), "events count as kept");
     }
 
     private void workOff(GroupHistory group) {

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -250,7 +251,10 @@ class GroupsTest extends OneGroup {
     void aFullGroupGivesNothingNewAndSaysWhy() {
         world.append(2);
         create();
-        process.kept.set(GroupLimits.PROCESS_KEPT_MAX - 1);
+        process.memory
+                .lease(MemoryUse.PENDING)
+                .hold((GroupLimits.PROCESS_KEPT_MAX - 1) * GroupLimits.KEPT_BYTES
+                        - process.memory.bytes(MemoryUse.PENDING));
         assertEquals("1x1", take("a", 9));
         assertEquals("", take("a", 9));
         assertTrue(show().trouble().contains("all groups of the server"));

@@ -110,7 +110,7 @@ final class EdgeFixture implements AutoCloseable {
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),
-                new Connections(connectionsMax, memory(), memory()),
+                new Connections(connectionsMax, memory()),
                 AccessControl.open(vertx, Clock.system()),
                 new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
                 Clock.system());

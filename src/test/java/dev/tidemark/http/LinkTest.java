@@ -14,6 +14,7 @@ import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RunsOnce;
 import dev.tidemark.remote.ServedShard;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -78,7 +79,7 @@ class LinkTest {
             shards = new LinkedShards(
                     vertx,
                     List.of(Calls.class),
-                    new LinkedShards.Ports(places, served, counted, holdMs, Clock.system()));
+                    new LinkedShards.Ports(places, served, counted, holdMs, ClientMemory.unlimited(), Clock.system()));
             calls = shards.at(0, Calls.class);
             edge = fixture.newEdge(
                     new Front.Options(places, secret, TRUST, holdMs, "http://" + name, true, shards),

@@ -11,6 +11,7 @@ import dev.tidemark.read.World;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -64,7 +65,8 @@ final class SimulatedNode implements Shards, Relays.Owners {
         this.random = random;
         local = new LocalReads(world, world.reads(), () -> world);
         Upstream upstream = mutation.apply(new ShardUpstream(this, () -> world));
-        relays = new Relays(upstream, this, options, new AtomicLong(), () -> loops.get(loop), world);
+        relays = new Relays(
+                upstream, this, options, new AtomicLong(), ClientMemory.unlimited(), () -> loops.get(loop), world);
     }
 
     Subscription subscribe(int onLoop, SubscribeRequest request, Subscriber subscriber) {

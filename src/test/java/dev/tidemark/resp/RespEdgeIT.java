@@ -131,7 +131,7 @@ class RespEdgeIT {
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(10, memory, memory),
+                        new Connections(10, memory),
                         new ClientLimits(10, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),

@@ -86,7 +86,7 @@ class RespFaultsIT {
                         new Writing(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(10, memory, memory),
+                        new Connections(10, memory),
                         new ClientLimits(10, bytesPerSecond, clock),
                         new PortNotices(clock),
                         clock),

@@ -3,6 +3,7 @@ package dev.tidemark.search;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.ClientMemory;
 import java.util.function.Consumer;
 
 /** Searches for simulations. */
@@ -25,6 +26,6 @@ public final class Searches {
             @Override
             public void skipped(long bytes) {}
         };
-        return new Search(reads, name, Filter.parse(filter), client, new SearchFigures());
+        return new Search(reads, name, Filter.parse(filter), client, new SearchFigures(), ClientMemory.unlimited());
     }
 }

@@ -86,7 +86,7 @@ class RedisSuiteIT {
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(100, memory, memory),
+                        new Connections(100, memory),
                         new ClientLimits(100, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),

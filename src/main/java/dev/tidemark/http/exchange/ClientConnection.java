@@ -114,6 +114,7 @@ public final class ClientConnection implements Connections.Peer {
 
     /** Lets the next request begin, or closes if this was the last one. */
     private void goOnOrClose() {
+        intake.keepsEvents(0);
         if (!ending()) {
             intake.goOn();
         } else if (!busy()) {

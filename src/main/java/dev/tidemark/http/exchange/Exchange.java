@@ -3,9 +3,11 @@ package dev.tidemark.http.exchange;
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
 import dev.tidemark.edge.ClientLimits;
+import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -26,6 +28,7 @@ import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,6 +195,10 @@ public final class Exchange {
 
     /** Answers with JSON, which ends with a line feed as all JSON answers do, for people who use a terminal. */
     public void json(int status, JsonOut json) {
+        if (status == 200 && onlyReads() && !peer.intake.admitsResponse(json.length())) {
+            refuse(peer.intake.clients().refusal(MemoryUse.RESPONSES));
+            return;
+        }
         answer(status, Accept.JSON.mediaType, json.ascii("\n").buffer());
     }
 
@@ -301,9 +308,26 @@ public final class Exchange {
         closeIfMust();
     }
 
+    /** The memory for the output of all connections. */
+    public ConnectionMemory outputMemory() {
+        return edge.connections.memory;
+    }
+
     /** Size that a piece of an answer may have now. */
     public int pieceBytes() {
         return edge.connections.memory.pieceBytes();
+    }
+
+    /** Counts the heap that the response keeps from now on, until its end at the latest. */
+    public void keeps(long bytes) {
+        if (!answered()) {
+            peer.intake.keepsEvents(bytes);
+        }
+    }
+
+    /** Reads a page of about so many bytes of JSON, when there is room for it. The result's handler must count what it {@link #keeps}. */
+    public <T> Future<T> page(long jsonBytes, int members, Supplier<Future<T>> read) {
+        return peer.intake.withRoom(peer.intake.clients().pageBytes(jsonBytes, members), isAnswering(), read);
     }
 
     /** Writes a piece, and runs {@code next} when the client can take more. The first piece begins the answer, if that wasn't done. */
@@ -462,9 +486,14 @@ public final class Exchange {
         });
     }
 
+    /** True if {@link #inTurn} writes so many bytes at once. */
+    public static boolean isSmall(long bytes) {
+        return bytes <= SMALL_BYTES_MAX;
+    }
+
     /** Runs a step that writes so many bytes: at once if they are few, otherwise when other work of this event loop has had its turn. */
     public void inTurn(long bytes, Runnable step) {
-        if (bytes <= SMALL_BYTES_MAX) {
+        if (isSmall(bytes)) {
             guard(step);
         } else {
             later(step);

@@ -23,13 +23,25 @@ public final class Searcher implements Search.Client {
 
     /** The search of a read or a tail. It stops when the request is answered or abandoned. */
     public static Search search(Exchange exchange, Reads reads, StreamName name, Filter filter) {
-        return new Search(reads, name, filter, whileUnanswered(exchange), exchange.edge.searchFigures);
+        return new Search(
+                reads,
+                name,
+                filter,
+                whileUnanswered(exchange),
+                exchange.edge.searchFigures,
+                exchange.peer.intake.clients());
     }
 
     /** The search of a subscription. It stops when {@code isThere} says false. */
     public static Search search(
             Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
-        return new Search(reads, name, filter, new Searcher(exchange, isThere), exchange.edge.searchFigures);
+        return new Search(
+                reads,
+                name,
+                filter,
+                new Searcher(exchange, isThere),
+                exchange.edge.searchFigures,
+                exchange.peer.intake.clients());
     }
 
     @Override

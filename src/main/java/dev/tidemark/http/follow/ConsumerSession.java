@@ -146,7 +146,14 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private void takeIfFree() {
         int free = terms.max() - held.size();
-        if (over || finished || !greeted || ticket != 0 || refusals > 0 || free <= 0 || !output.writable()) {
+        if (over
+                || finished
+                || !greeted
+                || ticket != 0
+                || refusals > 0
+                || free <= 0
+                || !output.writable()
+                || !output.admits(TAKE_BYTES_MAX)) {
             return;
         }
         ticket = GroupRequest.ticket();
@@ -160,6 +167,12 @@ final class ConsumerSession implements ClientMessages.Receiver {
         if (!isPermitted()) {
             // The withdrawal at the end may have overtaken the take.
             withdraw();
+            return;
+        }
+        if (taken.gaps().isEmpty() && !output.admits(GroupJson.bytes(taken))) {
+            // The events have come from another node, and find no room here. A later tick takes again.
+            withdraw();
+            ticket = 0;
             return;
         }
         ticket = 0;
@@ -294,6 +307,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         if (!isPermitted() || !greeted) {
             return;
         }
+        takeIfFree();
         if (!looking && held.size() >= terms.max() && nowNs - lastTakenNs >= FULL_NS) {
             lookAtHeld();
         }

@@ -115,7 +115,7 @@ public final class FollowRoutes {
     }
 
     private void opened(Exchange exchange, ServerWebSocket socket, WebSocketOutput output) {
-        FollowSession session = new FollowSession(output, figures, clock);
+        FollowSession session = new FollowSession(output, figures, exchange.outputMemory(), clock);
         socket.closeHandler(v -> session.finish(Closed.CLIENT));
         output.listen(new ClientMessages(output, session));
         start(session, exchange, WEB_SOCKET, null);
@@ -125,7 +125,7 @@ public final class FollowRoutes {
 
     public void eventStream(Exchange exchange) {
         EventStreamOutput output = new EventStreamOutput(exchange, shared);
-        FollowSession session = new FollowSession(output, figures, clock);
+        FollowSession session = new FollowSession(output, figures, exchange.outputMemory(), clock);
         exchange.onAbandoned(() -> session.finish(Closed.CLIENT));
         exchange.onInputEnd = () -> session.onceCaughtUp(() -> {
             session.finish(Closed.CLIENT);

@@ -2,6 +2,7 @@ package dev.tidemark.http.follow;
 
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
+import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
@@ -45,6 +46,9 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     private final FollowFigures figures;
     private final Clock clock;
+    private final ConnectionMemory memory;
+    /** True if events were held back because of the output for other clients. */
+    private boolean heldBack;
 
     private long lastWriteNs;
     private @Nullable Subscription subscription;
@@ -68,7 +72,8 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Runs once, at the end of the session. */
     Runnable whenOver = () -> {};
 
-    FollowSession(FollowOutput output, FollowFigures figures, Clock clock) {
+    FollowSession(FollowOutput output, FollowFigures figures, ConnectionMemory memory, Clock clock) {
+        this.memory = memory;
         this.output = output;
         this.figures = figures;
         this.clock = clock;
@@ -217,7 +222,8 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public boolean writable() {
-        return !over && output.writable();
+        heldBack |= memory.isNearlyFull();
+        return !over && !heldBack && output.writable();
     }
 
     // ---- calls from the connection
@@ -280,6 +286,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         } catch (Problem missing) {
             fail(missing, null);
             return;
+        }
+        if (heldBack && !memory.isNearlyFull()) {
+            heldBack = false;
+            drained();
         }
         Subscription running = subscription;
         long silenceMs = onceCaughtUp == null ? heartbeatMs : LEAVING_HEARTBEAT_MS;

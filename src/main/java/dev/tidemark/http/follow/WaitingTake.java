@@ -4,20 +4,26 @@ import dev.tidemark.access.Right;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
+import dev.tidemark.group.Settle;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.group.GroupJson;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
 import io.vertx.core.internal.ContextInternal;
 import java.util.List;
 
 /** One take over HTTP, until its answer. It is withdrawn if its client leaves or loses its right. Used on the connection's event loop. */
 final class WaitingTake {
+    /** Most acknowledgements that a take keeps while it waits. */
+    private static final int ACKS_KEPT_MAX = 256;
+
     private final Exchange exchange;
     private final Groups groups;
     private final GroupCalls calls;
     private final GroupId group;
-    private final Take take;
+    private Take take;
     private boolean withdrawn;
 
     WaitingTake(Exchange exchange, Groups groups, GroupCalls calls, GroupId group, Take take) {
@@ -37,7 +43,7 @@ final class WaitingTake {
             ContextInternal context = ContextInternal.current();
             exchange.onInputEnd = () -> context.dispatch(this::withdraw);
         }
-        exchange.onResult(calls.once(() -> groups.take(group, take)), result -> {
+        exchange.onResult(calls.once(this::call), result -> {
             whenOver.run();
             exchange.onInputEnd = null;
             if (result.succeeded()) {
@@ -51,8 +57,25 @@ final class WaitingTake {
         }
     }
 
+    /** Many acknowledgements go ahead in a call of their own, because each node on the way keeps a call until its end. */
+    private Future<Taken> call() {
+        if (take.waitMs() == 0 || take.ack().size() <= ACKS_KEPT_MAX) {
+            return groups.take(group, take);
+        }
+        Future<Void> acknowledged = groups.settle(group, Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()))
+                .mapEmpty();
+        take = take.withoutAck();
+        Future<Taken> taken = groups.take(group, take);
+        return acknowledged.onFailure(failure -> withdraw()).compose(stored -> taken);
+    }
+
     private void answer(Taken taken) {
         checkRight();
+        if (!exchange.peer.intake.admitsResponse(GroupJson.bytes(taken))
+                && taken.gaps().isEmpty()) {
+            withdraw();
+            exchange.refuse(exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES));
+        }
         if (!withdrawn && !exchange.answered()) {
             exchange.json(200, GroupJson.taken(taken));
             return;

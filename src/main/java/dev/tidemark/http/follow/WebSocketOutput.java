@@ -130,6 +130,11 @@ final class WebSocketOutput implements FollowOutput {
         return channel.channel().isActive();
     }
 
+    /** See {@link Intake#admitsResponse}. */
+    boolean admits(long bytes) {
+        return intake.admitsResponse(bytes);
+    }
+
     /** Bytes that the client hasn't taken yet, not counting those that the operating system holds. */
     long waitingBytes() {
         return intake.waitingBytes();

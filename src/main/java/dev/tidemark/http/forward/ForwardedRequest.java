@@ -6,6 +6,8 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.WebSocketFrames;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
@@ -46,6 +48,7 @@ final class ForwardedRequest {
     private final boolean upgrades;
     private final boolean follows;
     private final long untilNs;
+    private final Lease readAhead;
     private Buffer body;
 
     /** The way of the last attempt. */
@@ -74,6 +77,7 @@ final class ForwardedRequest {
             long holdMs) {
         this.exchange = exchange;
         this.body = body;
+        readAhead = exchange.peer.intake.clients().lease(MemoryUse.FORWARDS);
         this.stream = stream;
         this.routing = routing;
         way = routing.of(exchange, stream);
@@ -157,6 +161,7 @@ final class ForwardedRequest {
         sent = onward;
         Routing.write(way, onward.headers());
         exchange.onAbandoned(() -> {
+            readAhead.release();
             followers.remove(this);
             onward.reset();
         });
@@ -251,8 +256,14 @@ final class ForwardedRequest {
             tunnel(answer);
         } else if (empty || (length != null && Long.parseLong(length) <= NodeConnections.PIECE_BYTES)) {
             answer.body().onComplete(content -> answerWhole(answer, content), this::broken);
-        } else {
+        } else if (follows
+                || !exchange.onlyReads()
+                || readAhead.tryHold(
+                        length == null ? READ_AHEAD_BYTES : Math.min(READ_AHEAD_BYTES, Long.parseLong(length)))) {
             answerInPieces(answer, length == null);
+        } else {
+            answer.request().connection().close();
+            refuse(exchange.peer.intake.clients().refusal(MemoryUse.FORWARDS));
         }
     }
 
@@ -289,6 +300,7 @@ final class ForwardedRequest {
         answer.end().onComplete(ended -> {
             followers.remove(this);
             exchange.peer.intake.keepsEvents(0);
+            readAhead.release();
             if (ended.failed()) {
                 exchange.peer.close();
             } else if (!exchange.answered()) {
@@ -333,7 +345,7 @@ final class ForwardedRequest {
             to.write(piece);
             if (to.writeQueueFull()) {
                 from.pause();
-                exchange.peer.intake.keepsEvents(READ_AHEAD_BYTES);
+                exchange.peer.intake.keepsEvents(readAhead.bytes() > 0 ? 0 : READ_AHEAD_BYTES);
                 to.drainHandler(drained -> {
                     exchange.peer.intake.keepsEvents(0);
                     from.resume();

@@ -2,6 +2,7 @@ package dev.tidemark.http.json;
 
 import dev.tidemark.access.Right;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Skipped;
@@ -120,14 +121,23 @@ public final class ReadAnswer {
         exchange.caller().must(Right.READ, name);
         int bytesOfPage = Math.min(pullBytes, exchange.pieceBytes());
         pullBytes = Math.min(PULL_BYTES, bytesOfPage * PULL_GROWTH);
-        exchange.onResult(scan.next(PULL_EVENTS, Math.min(bytesOfPage, room())), page -> {
-            if (page.succeeded()) {
-                long pageBytes = EventWriter.arrayBytes(page.result().events());
-                exchange.inTurn(pageBytes, () -> take(scan, page.result(), pageBytes));
-            } else {
-                failed(page.cause());
-            }
-        });
+        exchange.onResult(
+                exchange.page(bytesOfPage, scan.members(), () -> scan.next(PULL_EVENTS, Math.min(bytesOfPage, room()))),
+                page -> {
+                    if (page.succeeded()) {
+                        long pageBytes = EventWriter.arrayBytes(page.result().events());
+                        exchange.keeps(
+                                keptBytes(scan) + Pinned.bytes(page.result().events()));
+                        exchange.inTurn(pageBytes, () -> take(scan, page.result(), pageBytes));
+                    } else {
+                        failed(page.cause());
+                    }
+                });
+    }
+
+    /** Heap that the answer keeps between two pages. */
+    private long keptBytes(Scan scan) {
+        return scan.keptBytes() + (lines ? 0 : out.array().length);
     }
 
     /** Bytes that the next page may be asked for. A search may look at more than that. */
@@ -150,6 +160,7 @@ public final class ReadAnswer {
         } else {
             writeEvents(page);
         }
+        exchange.keeps(keptBytes(scan));
         bytes += pageBytes;
         skippedBytes += page.skipped().bytes();
         searchedEvents += Slice.count(page.events()) + page.skipped().events();
@@ -178,6 +189,7 @@ public final class ReadAnswer {
             JsonOut piece = out;
             // Hold nothing while the client takes its time.
             out = new JsonOut(0);
+            exchange.keeps(keptBytes(scan));
             exchange.piece(form, piece, () -> pull(scan));
         } else {
             exchange.later(() -> pull(scan));

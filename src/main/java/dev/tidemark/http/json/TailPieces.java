@@ -17,8 +17,6 @@ public final class TailPieces {
     private final EventIterator run;
     private final Accept form;
     private final JsonOut end;
-    /** Bytes of the events that aren't written yet. */
-    private long unwritten;
 
     /** @param end written behind the events */
     public TailPieces(Exchange exchange, List<Slice> events, Accept form, JsonOut end) {
@@ -35,8 +33,8 @@ public final class TailPieces {
      * @param eventBytes bytes of the events, and of what stands between them
      */
     public void start(JsonOut start, long eventBytes) {
-        unwritten = start.length() + eventBytes;
-        if (exchange.begin(form, unwritten + end.length())) {
+
+        if (exchange.begin(form, start.length() + eventBytes + end.length())) {
             write(start);
         }
     }
@@ -49,8 +47,7 @@ public final class TailPieces {
         while (!run.atEnd() && piece.length() + nextBytes() <= bytesMax) {
             addNext(piece);
         }
-        unwritten -= piece.length();
-        exchange.peer.intake.keepsEvents(unwritten);
+
         if (run.atEnd()) {
             exchange.last(form, piece.raw(end.array(), 0, end.length()));
         } else {

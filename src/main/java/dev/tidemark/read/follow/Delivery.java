@@ -20,7 +20,7 @@ final class Delivery {
     private final Subscriber subscriber;
     private final StreamSubscription owner;
 
-    /** The last position given to the subscriber. The merge-read may be ahead by a page that is held back. */
+    /** The last position given to the subscriber.  */
     private Position through = Position.ZERO;
 
     Delivery(StreamSource source, SubscribeRequest request, Subscriber subscriber, StreamSubscription owner) {

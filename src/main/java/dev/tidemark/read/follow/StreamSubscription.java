@@ -17,17 +17,19 @@ import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.ReaderPlace;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Takes one subscriber through a stream: first through its history, then along the tail as that grows. A {@link MergeRead} is the cursor
- * for both; only events that are given as they arrive have an {@link ArrivalCursor}. At most one page waits for the subscriber: events are
+ * for both; only events that are given as they arrive have an {@link ArrivalCursor}. No page waits for the subscriber: events are
  * read when they can be written.
  *
  * <pre>
@@ -71,8 +73,6 @@ public final class StreamSubscription implements Subscription {
 
     /** True from the end of the history until the subscriber has the provisional events too, and is told so. */
     private boolean caughtUpIsDue;
-
-    private @Nullable MergePage held;
 
     private boolean waiting;
     private boolean waitingForLiveLog;
@@ -175,14 +175,15 @@ public final class StreamSubscription implements Subscription {
         if (paused || reading || waiting || !subscriber.writable()) {
             return;
         }
-        MergePage page = held;
-        if (page != null) {
-            held = null;
-            give(page);
-            return;
-        }
         reading = true;
-        merge.next(pace.batchEvents(), pace.batchBytes()).onComplete(next -> guarded(() -> read(next)));
+        ClientMemory memory = source.memory();
+        long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(pace.batchBytes());
+        memory.with(
+                        new ClientMemory.Demand(MemoryUse.READS, bytes, 0, true),
+                        room -> isClosed()
+                                ? Future.<MergePage>failedFuture("the subscriber has gone")
+                                : merge.next(pace.batchEvents(), pace.batchBytes()))
+                .onComplete(next -> guarded(() -> read(next)));
     }
 
     private void read(AsyncResult<MergePage> next) {
@@ -193,7 +194,8 @@ public final class StreamSubscription implements Subscription {
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused) {
-            held = next.result().notTheLast();
+            // A pause may last for ever, so the page is read again afterwards.
+            merge = new MergeRead(source, merge.place(delivery.through()), false, Position.MAX);
         } else {
             give(next.result());
         }

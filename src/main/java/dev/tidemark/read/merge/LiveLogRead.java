@@ -2,6 +2,7 @@ package dev.tidemark.read.merge;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -29,6 +30,9 @@ final class LiveLogRead {
 
     private static final int PAGE_MAX = 128;
 
+    /** Size that events are taken to have until the first ones have come. */
+    static final int EVENT_BYTES_GUESSED = 128 << 10;
+
     private final StreamSource source;
     /** Ordinal of the newest event at or below {@link #at}, by stripe; {@link #UNKNOWN} if nobody has looked. */
     private long[] ordinals = {};
@@ -40,7 +44,7 @@ final class LiveLogRead {
     /** A call can't be bounded by bytes, so the number of entries follows the size of the last events. */
     private int countMax = PAGE_FIRST;
 
-    private long eventBytes = 1;
+    private long eventBytes = EVENT_BYTES_GUESSED;
 
     LiveLogRead(StreamSource source) {
         this.source = source;
@@ -138,6 +142,7 @@ final class LiveLogRead {
         int count = sources.stream().mapToInt(Slice::count).sum();
         if (Slice.count(events) < count) {
             through = events.get(events.size() - 1).last();
+            events = Pinned.compact(events);
         }
         List<Gap> gaps = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {

@@ -13,6 +13,7 @@ import dev.tidemark.stream.StripeTails.StripeNewest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
@@ -36,7 +37,8 @@ public final class MergedTail {
         this.keepers = keepers;
         this.n = n;
         this.view = view;
-        loop.schedule(timeoutMs, timeout::tryComplete);
+        Runnable cancel = loop.schedule(timeoutMs, timeout::tryComplete);
+        timeout.future().onSuccess(over -> cancel.run());
     }
 
     /**
@@ -60,7 +62,8 @@ public final class MergedTail {
         }
         return Future.join(asked)
                 .compose(all -> {
-                    Choice choice = choose(asked.stream().map(Future::result).toList(), top);
+                    Choice choice =
+                            fitting(choose(asked.stream().map(Future::result).toList(), top), bytesMax);
                     return fetch(choice.ids).compose(found -> answer(choice, found, bytesMax));
                 })
                 .onComplete(done -> timeout.tryComplete());
@@ -103,6 +106,48 @@ public final class MergedTail {
                         .toList(),
                 new ReaderPlace(Position.min(tail, frontier), arrived),
                 floor);
+    }
+
+    /** Takes room for the copies of the chosen events. Leaves out the oldest ones if they can't fit into the response anyway. */
+    private Choice fitting(Choice choice, long bytesMax) {
+        List<List<Slice>> held = new ArrayList<>();
+        for (int s = 0; s < choice.ids.size(); s++) {
+            List<Position> ids = choice.ids.get(s);
+            if (!ids.isEmpty()) {
+                held.add(Slice.through(
+                        source.stream()
+                                .snapshot(s)
+                                .aboveAll(Collections.min(ids).previous()),
+                        Collections.max(ids)));
+            }
+        }
+        long bytes = held.stream().mapToLong(Slice::jsonBytes).sum();
+        if (bytes <= TailAnswer.SMALL_BYTES_MAX) {
+            return choice;
+        }
+        Position dropped = Position.ZERO;
+        // One event too many stays, by which the response is seen to be cut.
+        for (Slice slice : merged(held)) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                if (bytes - slice.chunk().jsonLength(i) <= bytesMax) {
+                    source.need(2 * bytes);
+                    return above(dropped, choice);
+                }
+                bytes -= slice.chunk().jsonLength(i);
+                dropped = slice.chunk().position(i);
+            }
+        }
+        return choice;
+    }
+
+    private static Choice above(Position dropped, Choice choice) {
+        return new Choice(
+                choice.ids.stream()
+                        .map(ids ->
+                                ids.stream().filter(id -> id.isAfter(dropped)).toList())
+                        .toList(),
+                choice.end,
+                Position.max(dropped, choice.floor));
     }
 
     // ---- phase two ----

@@ -93,6 +93,16 @@ public final class RangeRead implements Reads.Scan {
         return start(source, request, new ReadRange(ReaderPlace.at(range.after()), range.through(), start));
     }
 
+    /** A read of the archived events above a position, which doesn't open the stream. */
+    public static Reads.Scan ofArchive(StreamSource source, Position after) {
+        ReadRequest request = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        return of(
+                source,
+                source.snapshot(),
+                request,
+                new ReadRange(ReaderPlace.at(after), source.watermark(), ReadRange.Start.TIME));
+    }
+
     private static Future<Reads.Scan> start(StreamSource source, ReadRequest request, ReadRange range) {
         if (range.isEmpty()) {
             return Future.succeededFuture(of(source, source.snapshot(), request, range));

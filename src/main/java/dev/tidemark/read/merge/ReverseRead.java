@@ -1,18 +1,18 @@
 package dev.tidemark.read.merge;
 
 import dev.tidemark.archive.ArchivePage;
-import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.read.ReadFigures.Place;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -35,6 +35,8 @@ public final class ReverseRead implements PagedRead {
     private boolean started;
     private boolean complete = true;
     private boolean bottomDone;
+    /** Average size of the last events from the live log, which can only be asked for a number of them. */
+    private long eventBytes = LiveLogRead.EVENT_BYTES_GUESSED;
 
     /**
      * @param before exclusive; {@link Position#MAX} for the tail
@@ -127,40 +129,56 @@ public final class ReverseRead implements PagedRead {
             boolean full = Slice.count(newest) == page.eventsRoom() || Slice.jsonBytes(newest) >= page.bytesRoom();
             return Future.succeededFuture(full ? newest.get(0).first().previous() : lowest);
         }
-        int count = Math.min(LIVE_PAGE, page.eventsRoom());
-        List<Future<List<Position>>> newest = new ArrayList<>();
+        int count = (int) Math.max(1, Math.min(Math.min(LIVE_PAGE, page.eventsRoom()), page.bytesRoom() / eventBytes));
+        List<Future<List<Sized>>> newest = new ArrayList<>();
         for (int i = 0; i < snapshot.stripes().size(); i++) {
             newest.add(newest(i, snapshot.stripes().get(i), lowest, count));
         }
         return Future.join(newest).map(all -> {
-            List<Position> ids = new ArrayList<>();
-            newest.forEach(stripe -> ids.addAll(stripe.result()));
-            ids.sort(Collections.reverseOrder());
-            return ids.size() < count ? lowest : ids.get(count - 1).previous();
+            List<Sized> events = new ArrayList<>();
+            newest.forEach(stripe -> events.addAll(stripe.result()));
+            events.sort(Comparator.comparing(Sized::id).reversed());
+            long bytes = 0;
+            for (int i = 0; i < events.size(); i++) {
+                bytes += events.get(i).bytes;
+                if (i + 1 == count || bytes >= Math.min(page.bytesRoom(), PageWalk.PAGE_BYTES)) {
+                    eventBytes = Math.max(1, bytes / (i + 1));
+                    return events.get(i).id.previous();
+                }
+            }
+            return lowest;
         });
     }
 
-    /** Ids of a stripe's newest events in memory and live log. */
-    private Future<List<Position>> newest(int stripe, StripeSnapshot memory, Position lowest, int count) {
-        List<Position> ids = new ArrayList<>();
+    /** An event's id, and the size of its payload. */
+    private record Sized(Position id, int bytes) {}
+
+    /** A stripe's newest events in memory and live log. */
+    private Future<List<Sized>> newest(int stripe, StripeSnapshot memory, Position lowest, int count) {
+        List<Sized> events = new ArrayList<>();
         for (Slice slice : memory.before(before, lowest.next(), count, Long.MAX_VALUE)) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                ids.add(slice.chunk().position(i));
+                events.add(new Sized(slice.chunk().position(i), slice.chunk().payloadLength(i)));
             }
         }
-        if (ids.size() >= count || memory.covers(lowest)) {
-            return Future.succeededFuture(ids);
+        if (events.size() >= count || memory.covers(lowest)) {
+            return Future.succeededFuture(events);
         }
         Position bound = Position.min(before, memory.floor().next());
         return source.liveReverse(stripe, bound, lowest.next(), count).map(page -> {
-            page.events().stream().map(Event::id).forEach(ids::add);
-            return ids;
+            page.events().forEach(event -> events.add(new Sized(event.id(), event.payload().length)));
+            return events;
         });
     }
 
     private Future<MergePage> readUp(PageBuilder page, Position start) {
         MergeRead up = new MergeRead(source, ReaderPlace.at(start), false, before.previous());
-        return up.next(Integer.MAX_VALUE, Long.MAX_VALUE).compose(found -> {
+        long bytesMax = 2 * Math.min(Math.max(page.bytesRoom(), LiveLogRead.EVENT_BYTES_GUESSED), Integer.MAX_VALUE);
+        return up.next(Integer.MAX_VALUE, bytesMax).compose(found -> {
+            if (found.end() == MergePage.End.MORE && Slice.jsonBytes(found.events()) >= bytesMax) {
+                // The range is larger than it looked. Its older events are left to the next page.
+                return readUp(page, nth(found.events(), found.count()));
+            }
             if (found.end() != MergePage.End.REACHED) {
                 return away(page);
             }

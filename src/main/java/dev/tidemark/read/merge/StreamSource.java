@@ -15,10 +15,14 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.read.ReadFigures;
 import dev.tidemark.read.ReadFigures.Place;
 import dev.tidemark.read.ReadProblems;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.ReadLane;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -28,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * of the live log as {@link LiveLogException}. So a part that is away never looks like an empty one.
  */
 public class StreamSource {
+    private static final ClientMemory UNLIMITED = ClientMemory.unlimited();
+
     private final LiveStream stream;
     private final ArchiveReader archive;
     private final LiveLogReader liveLog;
@@ -45,6 +52,10 @@ public class StreamSource {
     private @Nullable ReadFigures figures;
     private @Nullable Sieve sieve;
     private boolean catchingUp;
+    private ClientMemory memory = UNLIMITED;
+    /** The room of a read that collects events; null for one that passes each page on. */
+    private @Nullable Lease collected;
+
     private Clock clock = Clock.system();
     /** Time at which the request came; 0 if it has events already, or isn't timed. */
     private long requestedNs;
@@ -69,6 +80,26 @@ public class StreamSource {
         if (timer != null) {
             clock = timer;
             requestedNs = timer.monotonicNs();
+        }
+    }
+
+    public void drawOn(ClientMemory budget) {
+        memory = budget;
+    }
+
+    public ClientMemory memory() {
+        return memory;
+    }
+
+    /** Lets the events that the reader collects count in a lease. */
+    public void collectIn(Lease room) {
+        collected = room;
+    }
+
+    /** See {@link Lease#need}. */
+    void need(long bytes) {
+        if (collected != null) {
+            collected.need(bytes);
         }
     }
 
@@ -243,15 +274,35 @@ public class StreamSource {
     }
 
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {
-        return on(archive.isFar(after), () -> archive.read(after, through, eventsMax, toInt(bytesMax), sieve))
-                .map(this::besidesStart);
+        return page(
+                archive.isFar(after),
+                memory.eventsBytes(eventsMax, bytesMax),
+                () -> archive.read(after, through, eventsMax, toInt(bytesMax), sieve));
     }
 
     Future<ArchivePage> archivedReverse(Position before, Position from, int eventsMax, long bytesMax) {
-        return on(
-                        archive.isFar(before, from),
-                        () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax), sieve))
+        return page(
+                archive.isFar(before, from),
+                memory.eventsBytes(eventsMax, bytesMax),
+                () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax), sieve));
+    }
+
+    private Future<ArchivePage> page(boolean far, long bytes, Callable<ArchivePage> read) {
+        ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
+        return lane.read(
+                        bytes,
+                        () -> on(far, read),
+                        () -> new Problem(
+                                Problem.Kind.UNAVAILABLE,
+                                "the archive of '" + stream.name() + "' can't be read: object storage doesn't respond"))
                 .map(this::besidesStart);
+    }
+
+    private Future<LiveLogPage> livePage(int count, Supplier<Future<LiveLogPage>> read) {
+        return memory.liveLog.read(
+                memory.eventsBytes(count, PageWalk.PAGE_BYTES),
+                read,
+                () -> new LiveLogException(LiveLogException.Kind.NOT_SENT, "Redis doesn't respond to earlier reads"));
     }
 
     private ArchivePage besidesStart(ArchivePage page) {
@@ -260,11 +311,11 @@ public class StreamSource {
 
     /** Reads entries of a stripe. */
     public Future<LiveLogPage> live(int stripe, Position after, Position through, int count) {
-        return liveLog.range(stream.stripe(stripe), after, through, count);
+        return livePage(count, () -> liveLog.range(stream.stripe(stripe), after, through, count));
     }
 
     Future<LiveLogPage> liveReverse(int stripe, Position before, Position from, int count) {
-        return liveLog.rangeReverse(stream.stripe(stripe), before, from, count);
+        return livePage(count, () -> liveLog.rangeReverse(stream.stripe(stripe), before, from, count));
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.tidemark.read.merge;
 
 import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -21,6 +22,9 @@ import java.util.List;
  * live log and archive. Stateless.
  */
 public final class TailRead {
+    /** Size of the pages that are read below memory. Room is taken for each. */
+    public static final int PAGE_BYTES = 1 << 20;
+
     private TailRead() {}
 
     /**
@@ -48,7 +52,13 @@ public final class TailRead {
     /** Reads the newest events of the archive, because the live log is away. */
     private static Future<TailAnswer> archived(StreamSource source, int n, long bytesMax) {
         Cursor cursor = source.cursor(source.watermark());
-        return further(new ReverseRead(source, Position.MAX, Position.ZERO, true), List.of(), n, bytesMax, false)
+        return further(
+                        source,
+                        new ReverseRead(source, Position.MAX, Position.ZERO, true),
+                        List.of(),
+                        n,
+                        bytesMax,
+                        false)
                 .map(deep -> fitted(source, deep.events(), false, cursor, bytesMax));
     }
 
@@ -68,6 +78,8 @@ public final class TailRead {
     static Future<TailAnswer> answer(StreamSource source, Cut cut, int n, long bytesMax, boolean complete) {
         List<Slice> events = cut.settled;
         if (!cut.provisional.isEmpty()) {
+            long copiedBytes = Slice.jsonBytes(cut.provisional);
+            source.need(copiedBytes > TailAnswer.SMALL_BYTES_MAX ? copiedBytes : 0);
             events = new ArrayList<>(cut.settled);
             events.addAll(cut.end.marked(source.generation(), cut.provisional));
         }
@@ -96,7 +108,7 @@ public final class TailRead {
         }
         Position before = Position.min(cut.floor, cut.end.through()).next();
         ReverseRead below = new ReverseRead(source, before, Position.ZERO, true);
-        return further(below, events, missing, bytesMax - Slice.jsonBytes(events), whole)
+        return further(source, below, events, missing, bytesMax - Slice.jsonBytes(events), whole)
                 .map(deep -> fitted(source, deep.events, deep.complete, cursor, bytesMax));
     }
 
@@ -123,25 +135,27 @@ public final class TailRead {
     private record Deep(List<Slice> events, boolean complete) {}
 
     private static Future<Deep> further(
-            ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
+            StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {
             return Future.succeededFuture(new Deep(newer, false));
         }
-        return read.next(wanted, bytesRoom)
+        source.need(Pinned.bytes(newer) + source.memory().pageBytes(PAGE_BYTES));
+        return read.next(wanted, Math.min(bytesRoom, PAGE_BYTES))
                 .compose(page -> {
                     // Retention may overtake the read. The tail begins behind what has expired, so that it has no hole.
                     Position expired = page.gaps().stream()
                             .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                             .map(Gap::to)
                             .reduce(Position.ZERO, Position::max);
-                    List<Slice> events = new ArrayList<>(Slice.after(page.events(), expired));
+                    List<Slice> kept = Slice.after(page.events(), expired);
+                    List<Slice> events = new ArrayList<>(page.count() < wanted ? Pinned.compact(kept) : kept);
                     events.addAll(newer);
                     boolean whole = complete && page.complete() && isWhole(page.gaps());
                     int missing = wanted - page.count();
                     if (missing == 0 || page.end() != MergePage.End.MORE || expired.isAfter(Position.ZERO)) {
                         return Future.succeededFuture(new Deep(events, whole));
                     }
-                    return further(read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
+                    return further(source, read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
                 })
                 .recover(failure -> newer.isEmpty() || !isOfStorage(failure)
                         ? Future.failedFuture(failure)
@@ -160,6 +174,9 @@ public final class TailRead {
     private static TailAnswer fitted(
             StreamSource source, List<Slice> events, boolean complete, Cursor cursor, long bytesMax) {
         List<Slice> fitting = fitting(events, bytesMax);
+        if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
+            source.need(Pinned.bytes(fitting));
+        }
         return new TailAnswer(source.stream().id(), fitting, complete && fitting == events, 0, cursor);
     }
 

@@ -7,6 +7,9 @@ import dev.tidemark.remote.ServedShard;
 import dev.tidemark.remote.wire.Frames;
 import dev.tidemark.remote.wire.Operations;
 import dev.tidemark.remote.wire.WireOut;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -27,9 +30,6 @@ public final class IncomingLink {
     /** Waiting output above which no call begins. */
     private static final long WAITING_BYTES = 1 << 20;
 
-    /** Waiting output above which the calls under way are refused instead of answered. */
-    private static final long WAITING_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
-
     private final Context context;
     private final FrameSocket socket;
     private final Operations operations;
@@ -37,6 +37,8 @@ public final class IncomingLink {
     private final Queue<byte[]> calls = new ArrayDeque<>();
     private final Promise<Void> closed = Promise.promise();
 
+    private final ClientMemory memory;
+    private final Lease unsent;
     private int running;
     private boolean paused;
     private boolean turnIsDue;
@@ -47,7 +49,10 @@ public final class IncomingLink {
             LinkSocket socket,
             Operations operations,
             Function<Frames.Call, Future<?>> shards,
-            LinkFigures figures) {
+            LinkFigures figures,
+            ClientMemory memory) {
+        this.memory = memory;
+        unsent = memory.lease(MemoryUse.LINKS);
         this.context = context;
         this.socket = new FrameSocket(socket, figures);
         this.operations = operations;
@@ -58,7 +63,7 @@ public final class IncomingLink {
     public Future<Void> run(Future<?> stop) {
         socket.start(Frames.CALL_BYTES_MAX, this::arrived, this::turnSoon, closed::tryComplete);
         stop.onComplete(stopped -> socket.cut());
-        return closed.future();
+        return unsent.until(closed.future());
     }
 
     private void arrived(byte[] frame) {
@@ -80,6 +85,7 @@ public final class IncomingLink {
         }
         turnIsDue = false;
         socket.flush();
+        unsent.hold(socket.waitingBytes());
         if (!calls.isEmpty() && hasRoom()) {
             turnSoon();
         }
@@ -124,7 +130,9 @@ public final class IncomingLink {
         if (done.cause() instanceof ServedShard.Away) {
             return Frames.away(id);
         }
-        if (socket.waitingBytes() > WAITING_BYTES_MAX) {
+        // The other node has reserved room for the pages that it asks for, so only one that has stopped reading gets
+        // here.
+        if (socket.waitingBytes() > memory.quota(MemoryUse.LINKS)) {
             return Frames.failure(id, Problem.overloaded("too many answers wait for the node that asks"));
         }
         try {

@@ -192,7 +192,7 @@ public final class Commands {
             if (writing != null) {
                 WriteCommands.checkQueued(request, open, writing.limits(), options);
             }
-            open.add(request);
+            answer.queue(open, request);
             answer.out.word("QUEUED");
         } catch (ErrorReply refused) {
             answer.refuse(request, refused);

@@ -1,5 +1,6 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -38,7 +39,8 @@ final class EntryRange {
     /** The events that the ranges of one answer keep. */
     static final class Kept {
         private long bytes;
-    }
+/** True if each range keeps its first page, however large: for an answer with few ranges that shows their first entries. */
+boolean firstPages; }
 
     private final Answer answer;
     private final Rules rules;
@@ -57,6 +59,8 @@ final class EntryRange {
 
     private long count;
     private long written;
+    /** This range's part of {@link #kept}. */
+    private long ownBytes;
 
     EntryRange(Answer answer, Rules rules, Kept kept, StreamName name, PositionRange range) {
         this.answer = answer;
@@ -93,10 +97,11 @@ final class EntryRange {
     }
 
     private void count(Reads.Scan scan, Promise<EntryRange> counted) {
-        answer.on(scan.next(PAGE_EVENTS, answer.pieceBytes()), counted, page -> {
+        answer.on(answer.page(scan, PAGE_EVENTS), counted, page -> {
             List<Slice> events = upToGap(page);
             boolean ends = page.end() || Slice.count(events) < Slice.count(page.events());
             take(events);
+            answer.keeps(kept.bytes + (ends ? 0 : scan.keptBytes()));
             if (ends && page.complete() && gap != null && count == 0) {
                 throw new GapErrors.AtGap(name, range, gap);
             }
@@ -122,11 +127,14 @@ final class EntryRange {
         count += Slice.count(events);
         last = last(events);
         long bytes = Slice.jsonBytes(events);
-        keepsAll &= kept.bytes == 0 || kept.bytes + bytes <= KEPT_BYTES_MAX;
+        keepsAll &= kept.bytes == 0 || (kept.firstPages && pages.isEmpty()) ||  kept.bytes + bytes <= KEPT_BYTES_MAX;
         if (keepsAll) {
-            kept.bytes += bytes;
-            answer.keeps(kept.bytes);
-            pages.add(events);
+            // Most answers have one page, which isn't worth a copy.
+            List<Slice> page = kept.bytes == 0 ? events : Pinned.compact(events);
+            long pinned = Pinned.bytes(page);
+            ownBytes += pinned;
+            kept.bytes += pinned;
+            pages.add(page);
             lastKept = last;
         }
     }
@@ -188,6 +196,8 @@ final class EntryRange {
             return;
         }
         pages.clear();
+        kept.bytes -= ownBytes;
+        answer.keeps(kept.bytes);
         if (written == count) {
             done.complete();
         } else {
@@ -206,10 +216,11 @@ final class EntryRange {
     }
 
     private void writeRest(Reads.Scan scan, Promise<Void> done) {
-        answer.on(scan.next(PAGE_EVENTS, answer.pieceBytes()), done, page -> {
+        answer.on(answer.page(scan, PAGE_EVENTS), done, page -> {
             write(page.events());
+            answer.keeps(kept.bytes + scan.keptBytes());
             if (written == count) {
-                done.complete();
+                goOn(done, done::complete);
             } else if (page.end()) {
                 throw ErrorReply.error("entries were removed while they were read");
             } else {

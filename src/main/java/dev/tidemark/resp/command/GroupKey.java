@@ -1,5 +1,6 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.Claim;
@@ -76,6 +77,14 @@ final class GroupKey {
 
     long bytes() {
         return events == null ? 0 : Slice.jsonBytes(events);
+    }
+
+    long keptBytes() {
+        return events == null ? 0 : Pinned.bytes(events);
+    }
+
+    boolean readsPending() {
+        return after != null;
     }
 
     boolean isWatching() {

@@ -47,6 +47,7 @@ final class GroupReadCommand {
     /** True if the last look has met a passing fault. */
     private boolean isAway;
 
+    private long keptBytes;
     private boolean isOver;
     /** Ends the count among the blocked clients; null until the read waits. */
     private @Nullable Runnable unblock;
@@ -150,13 +151,24 @@ final class GroupReadCommand {
                 int next = i + 1;
                 when(key.look(bytesLeft, keys.size() == 1 && unblock != null ? waitMs() : 0), looked -> {
                     if (goesOn(key, looked)) {
-                        lookAgain(next, bytesLeft - key.bytes());
+                        lookAgain(next, key.isInAnswer() && !keep(key) ? 0 : bytesLeft - key.bytes());
                     }
                 });
                 return;
             }
         }
         looked();
+    }
+
+    /** Counts the entries of a key. False if memory is short, so that the other keys are left to the next read. */
+    private boolean keep(GroupKey key) {
+        if (!options.noAck()) {
+            answer.admit(key.bytes());
+        }
+        keptBytes += key.keptBytes();
+        answer.keeps(keptBytes);
+        // A read of pending entries must name all its keys: a client takes a missing one for empty.
+        return key.readsPending() || answer.memory().hasSpare();
     }
 
     private void lookAgain(int next, long bytesLeft) {
@@ -222,7 +234,7 @@ final class GroupReadCommand {
         answer.out.streams(found.size());
         LongReply reply = new LongReply(answer);
         found.forEach(key -> key.addTo(reply));
-        reply.write().onComplete(done);
+        reply.writeAdmitted().onComplete(done);
     }
 
     // ---- waiting

@@ -2,6 +2,7 @@ package dev.tidemark.resp.command;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -23,6 +24,7 @@ final class LongReply {
 
     private int item;
     private long bytes;
+    private final List<Slice> kept = new ArrayList<>();
 
     private record Part(int items, IntConsumer write) {}
 
@@ -63,16 +65,24 @@ final class LongReply {
 
     @CanIgnoreReturnValue
     LongReply entries(List<Slice> events, EntryForm form) {
-        bytes += Slice.jsonBytes(events);
+        
+        kept.addAll(events);
         for (Slice slice : events) {
             parts.add(new Part(slice.count(), i -> form.write(slice.chunk(), slice.from() + i, answer.out)));
         }
         return this;
     }
 
+    /** Fails if the reply is large, and there is no room for it. */
     Future<Void> write() {
+        answer.admit(bytes + Slice.jsonBytes(kept));
+        return writeAdmitted();
+    }
+
+    /** For entries that were admitted while they could still be given back. */
+    Future<Void> writeAdmitted() {
         Promise<Void> done = Promise.promise();
-        answer.keeps(bytes);
+        answer.keeps(bytes + Pinned.bytes(kept));
         goOn(done);
         return done.future();
     }

@@ -1,9 +1,13 @@
 package dev.tidemark.resp.connection;
 
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.Reads;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Pipeline;
 import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Iterator;
@@ -89,8 +93,31 @@ public final class Answer {
 
     /** Counts the events that the answer keeps on the heap until the client takes them. */
     public void keeps(long bytes) {
-        Transaction running = transaction();
-        connection.keeps(requestBytes, bytes + (running == null ? 0 : running.bytes()));
+        connection.intake.keepsEvents(bytes);
+    }
+
+    /** Reads a page when there is room for it. The result's handler must count what it {@link #keeps}. */
+    public Future<ReadPage> page(Reads.Scan scan, int eventsMax) {
+        int bytes = pieceBytes();
+        return connection.intake.withRoom(
+                memory().pageBytes(bytes, scan.members()), begun, () -> scan.next(eventsMax, bytes));
+    }
+
+    public ClientMemory memory() {
+        return connection.memory.clients;
+    }
+
+    /** Refuses a large answer that has reserved nothing, if there is no room for it. */
+    public void admit(long bytes) {
+        if (!connection.intake.admitsResponse(bytes)) {
+            throw memory().refusal(MemoryUse.RESPONSES);
+        }
+    }
+
+    /** Adds a request to the client's open transaction. Throws an {@link ErrorReply} if there is no room. */
+    public void queue(Transaction open, Request queued) {
+        connection.queues(queued.bytes());
+        open.add(queued);
     }
 
     /** Refuses one of the requests, and lets the answer go on with the next one. */

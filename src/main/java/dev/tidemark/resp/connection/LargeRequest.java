@@ -2,15 +2,17 @@ package dev.tidemark.resp.connection;
 
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.resp.protocol.ErrorReply;
-import dev.tidemark.resp.protocol.RequestParser;
 import dev.tidemark.runtime.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a connection's request in the memory of bodies, from the moment at which it is larger than a reader's may be until it is answered.
+ * Counts a writer's request in the memory of bodies, from the moment at which it is large until it is answered. So no reader can take its room.
  * Owned by the connection's event loop.
  */
 final class LargeRequest {
+    /** Bytes of requests that every connection may hold. The limit on connections allows for them. */
+    static final int SMALL_BYTES_MAX = 16 << 10;
+
     private final BodyMemory bodies;
     private final Clock clock;
     private final Runnable lost;
@@ -35,7 +37,7 @@ final class LargeRequest {
      * @throws ErrorReply if there is no room
      */
     void grows(long bytes) {
-        if (bytes <= Math.max(counted, RequestParser.BYTES_MAX)) {
+        if (bytes <= Math.max(counted, SMALL_BYTES_MAX)) {
             return;
         }
         if (share == null) {

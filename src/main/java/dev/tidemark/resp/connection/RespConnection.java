@@ -14,6 +14,8 @@ import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.RequestDecoder;
 import dev.tidemark.resp.protocol.RequestParser;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -43,9 +45,13 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Most bytes of one read from a client that may write. The requests of a read share one append. */
     private static final int READ_BYTES_MAX = 256 << 10;
 
+    /** Silence after which a client loses its large transaction or unfinished request, if others need the memory. */
+    private static final long SILENT_NS = 10_000_000_000L;
+
     public final Client client;
     final ConnectionMemory memory;
-    private final Intake intake;
+    final Intake intake;
+    private final Lease commands;
     private final Channel channel;
     private final ChannelHandlerContext output;
     private final OutputWatch watch;
@@ -95,6 +101,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         channel = output.channel();
         watch = new OutputWatch(channel, shared.pingMs, shared.pingMs);
         intake = new Intake(channel, shared.connections, this::inputEnded);
+        commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
                 shared.bodies, shared.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
         sinceNs = shared.clock.monotonicNs();
@@ -140,15 +147,40 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public void waits(long bytes) {
-        if (closingNs == 0 && addBytesMax() > RequestParser.BYTES_MAX) {
+        if (closingNs != 0) {
+            return;
+        }
+        long before = commands.bytes() + large.bytes();
+        if (isWriter()) {
             large.grows(bytes);
         }
-        keeps(bytes, 0);
+        if (!hasRoom(bytes - large.bytes())) {
+            throw noRoom();
+        }
+        if (commands.bytes() + large.bytes() > before) {
+            sinceNs = shared.clock.monotonicNs();
+        }
     }
 
-    /** Counts the heap that a request takes, and the events that its answer keeps. */
-    void keeps(long requestBytes, long eventBytes) {
-        intake.keepsEvents(Math.max(0, requestBytes - large.bytes()) + eventBytes + client.queuedBytes());
+    private boolean isWriter() {
+        return shared.writing != null && client.isWriter();
+    }
+
+    /** Counts a request beside the open transaction. A small one always has room, so that a transaction can end. */
+    private boolean hasRoom(long requestBytes) {
+        return requestBytes <= LargeRequest.SMALL_BYTES_MAX || commands.tryHold(requestBytes + client.queuedBytes());
+    }
+
+    /** Takes room for one more request of the open transaction. */
+    void queues(long requestBytes) {
+        long bytes = client.queuedBytes() + requestBytes;
+        if (bytes > LargeRequest.SMALL_BYTES_MAX && !commands.tryHold(bytes)) {
+            throw noRoom();
+        }
+    }
+
+    private ErrorReply noRoom() {
+        return ErrorReply.of(memory.clients.refusal(MemoryUse.COMMANDS));
     }
 
     private void take(Object message) {
@@ -156,7 +188,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             // Of a connection that was never begun, these are bytes.
             ReferenceCountUtil.release(message);
         } else if (message instanceof Pipeline pipeline) {
-            if (large.isKept(pipeline.bytes())) {
+            if (isWriter() ? large.isKept(pipeline.bytes()) : hasRoom(pipeline.bytes())) {
                 begin(new Answer(this, client, pipeline, null));
             } else {
                 refuse(LargeRequest.noRoom());
@@ -223,7 +255,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         answer = null;
         sinceNs = shared.clock.monotonicNs();
         large.release();
-        keeps(0, 0);
+        commands.hold(Math.min(commands.bytes(), client.queuedBytes()));
+        intake.keepsEvents(0);
         if (ended.isLast || inputIsOver) {
             close();
         } else {
@@ -329,6 +362,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         answer = null;
         next = null;
         large.release();
+        commands.release();
+        client.transaction = null;
         if (left != null && left.whenGone != null) {
             // Netty reports the end of the input outside the context, which calls to groups need.
             ((ContextInternal) context).dispatch(left.whenGone);
@@ -365,6 +400,13 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         boolean late = closingNs != 0 && nowNs - closingNs >= shared.closeMs * 1_000_000;
         if (late || watch.isStuck(answer != null, true, nowNs)) {
             abort();
+        } else if (answer == null
+                && commands.bytes() > 0
+                && nowNs - sinceNs >= SILENT_NS
+                && memory.clients.isWanted()) {
+            refuse(
+                    new ErrorReply(
+                            "TRYAGAIN other clients need the memory of this unfinished request or transaction; nothing was stored"));
         }
     }
 }

@@ -46,6 +46,7 @@ public final class ErrorReply extends RuntimeException {
             case UNAUTHORIZED -> noAuth();
             case FORBIDDEN -> new ErrorReply("NOPERM " + problem.detail());
             case UNAVAILABLE, OVERLOADED -> new ErrorReply("TRYAGAIN " + problem.detail());
+            case EXPIRED -> new ErrorReply("GAP " + problem.detail());
             default -> error(problem.detail());
         };
     }

@@ -7,6 +7,7 @@ import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.CommandOptions;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -28,8 +29,7 @@ public final class EdgeSettings {
      * part. The rest is for output under way, and for gaps between buffers.
      */
     private static final int WAITING_PART = 2;
-    /** Divisor of the heap: events that answers under way keep may take one such part. */
-    private static final int EVENTS_HEAP_PART = 8;
+
     /** Number of open files that are kept for other things than connections, besides a fifth of the limit. */
     private static final int FILES_KEPT = 512;
     /** Number of connections that are always allowed, however low the limit for open files is. */
@@ -162,21 +162,13 @@ public final class EdgeSettings {
         return (int) Math.max(CONNECTIONS_MIN, Math.min(byFiles, Math.min(byHeap, Integer.MAX_VALUE)));
     }
 
-    public ConnectionMemory connectionMemory(Clock clock) {
+    public ConnectionMemory connectionMemory(ClientMemory clients, Clock clock) {
         long bytes = Runtime.getRuntime().maxMemory() / WAITING_PART;
         LongSupplier taken = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))
                 .findFirst()
                 .<LongSupplier>map(pool -> pool::getMemoryUsed)
                 .orElse(() -> Long.MAX_VALUE);
-        return new ConnectionMemory(bytes, taken, clock);
-    }
-
-    public ConnectionMemory eventMemory(Clock clock) {
-        // One answer of the greatest size always has room.
-        long bytes = Math.max(
-                Runtime.getRuntime().maxMemory() / EVENTS_HEAP_PART,
-                2L * configuration.limits().pageBytesMax());
-        return new ConnectionMemory(bytes, () -> Long.MAX_VALUE, clock);
+        return new ConnectionMemory(bytes, taken, clients, clock);
     }
 }

@@ -23,7 +23,7 @@ final class GroupMetrics {
 
     static void measure(ShardGroups groups, Scrape out) {
         List<Future<List<GroupInfo>>> asked =
-                groups.streams().stream().map(groups::list).toList();
+                groups.streams().stream().map(groups::measure).toList();
         await(Future.join(asked));
         List<List<GroupInfo>> known =
                 asked.stream().filter(Future::succeeded).map(Future::result).toList();

@@ -5,7 +5,9 @@ import dev.tidemark.http.Scrape;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.relay.Relays;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.DurationHistogram;
+import dev.tidemark.runtime.MemoryUse;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmHeapPressureMetrics;
@@ -36,7 +38,10 @@ public final class ProcessMetrics {
 
     private final List<HttpEdge> edges;
 
-    public ProcessMetrics(List<HttpEdge> edges) {
+    private final ClientMemory clients;
+
+    public ProcessMetrics(List<HttpEdge> edges, ClientMemory clients) {
+        this.clients = clients;
         this.edges = edges;
         // These two have names that Prometheus's own check objects to.
         registry.config()
@@ -69,6 +74,7 @@ public final class ProcessMetrics {
         answers(out);
         followers(out);
         searches(out);
+        memory(out);
         out.append(registry.scrape());
     }
 
@@ -110,6 +116,27 @@ public final class ProcessMetrics {
                 "tidemark_delivery_lag_seconds",
                 "Time from an event's arrival until a subscriber at the tail is given the event",
                 ofEdges(edge -> edge.followFigures().lag));
+    }
+
+    private void memory(Scrape out) {
+        for (MemoryUse use : MemoryUse.values()) {
+            memory(out, use.label(), clients.bytes(use));
+        }
+        memory(out, "storage", clients.storageBytes());
+        out.gauge(
+                "tidemark_client_memory_max_bytes",
+                "The budget of memory for readers and consumers",
+                clients.bytesMax());
+        out.gauge("tidemark_client_memory_waiting", "Requests that wait for memory", clients.waiting());
+        out.counter(
+                "tidemark_client_memory_refusals", "Requests that were refused for lack of memory", clients.refusals());
+    }
+
+    private static void memory(Scrape out, String kind, long bytes) {
+        out.labelled(
+                "kind",
+                kind,
+                () -> out.gauge("tidemark_client_memory_bytes", "Memory that is held or reserved for clients", bytes));
     }
 
     private void searches(Scrape out) {
