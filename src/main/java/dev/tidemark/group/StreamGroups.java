@@ -1,6 +1,5 @@
 package dev.tidemark.group;
 
-import java.util.stream.Collectors;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.ClientMemory;
@@ -18,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The loaded groups of one stream: creates, changes and deletes them, and passes other calls on to their parts. One event loop. */
@@ -26,7 +26,6 @@ final class StreamGroups {
     /** Longest wait for the archive, and in a cluster for the tier. */
     private static final long ARCHIVE_MS = 10_000;
 
-    
     /** Heap of an entry in a list of groups, consumers or pending events, with its text in the response. */
     private static final int ENTRY_BYTES = 1 << 10;
     /** Longest list that needs no room of its own. */
@@ -246,10 +245,10 @@ final class StreamGroups {
         List<Position> ids = release.ids().stream()
                 .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))
                 .toList();
-        return Fetch.goneAmong(ledger, ids).map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
+        return Fetch.goneAmong(ledger, ids)
+                .map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
     }
 
-    
     Future<Claimed> claim(GroupId id, Claim claim, Lease handed) {
         return with(id, parts -> {
             Position position = claim.position();

@@ -76,7 +76,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
         for (Gap gap : found.result().gaps()) {
             start = Position.min(start, gap.from());
         }
-        subscriber.searched(found.result().withoutEvents());
+        subscriber.searched(found.result());
         String after = new Cursor(tail.cursor().generation(), start).toString();
         follow(new SubscribeRequest(after, -1, request.view(), request.closeOnGap(), request.slow()));
     }

@@ -18,7 +18,7 @@ public record FoundTail(
         TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents, OlderMatches older) {
 
     /** The same result for a subscriber, which reads the events again. */
-    FoundTail withoutEvents() {
+    public FoundTail withoutEvents() {
         return new FoundTail(
                 new TailAnswer(tail.stream(), List.of(), tail.complete(), tail.behind(), tail.cursor(), tail.seam()),
                 gaps,

@@ -93,7 +93,7 @@ final class Edges {
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
         respNotices = new PortNotices(clock);
-        
+
         waiting = settings.connectionMemory(clients, clock);
         this.certificates = Stream.of(
                         ConfigurationKey.HTTP_TLS_CERTIFICATE,

@@ -14,6 +14,7 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.remote.StreamWait;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Optional;
@@ -101,9 +102,16 @@ public final class LocalMembers implements MemberCalls {
 
     @Override
     public Future<Keys> keys(StreamId id, int n, Position top, long bytesMax) {
-        return of(
+        Future<Keys> keys = of(
                 id,
                 member -> state(member).compose(before -> new MemberKeys(reads, id, before, n, top, bytesMax).read(n)));
+        // The caller would take a longer wait for silence.
+        return ports.within(
+                ports.tailTimeoutMs() / 2,
+                keys,
+                () -> ports.memory().waiting() > 0
+                        ? Future.failedFuture(ports.memory().refusal(MemoryUse.TAILS))
+                        : keys);
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.TailAnswer;
@@ -47,6 +48,8 @@ final class SpreadTail {
     /** Start of the time-out. A wait for memory moves it, because that is no silence of a member. */
     private long beganNs;
 
+    private boolean hasBusyMember;
+
     /** @param timeoutMs longest time that a member may take, for all phases together */
     SpreadTail(SpreadStream stream, int n, View view, long bytesMax, long timeoutMs) {
         this.stream = stream;
@@ -81,18 +84,32 @@ final class SpreadTail {
 
     Future<TailAnswer> read() {
         return choose().compose(choice -> {
-            // The members' pages, and their copy with the cursors of the whole stream.
-            long bytes = 2 * choice.keys.stream().mapToLong(Key::bytes).sum();
-            long askedNs = stream.ports.clock().monotonicNs();
-            return stream.ports
-                    .memory()
-                    .with(
-                            new ClientMemory.Demand(MemoryUse.TAILS, bytes <= TailAnswer.SMALL_BYTES_MAX ? 0 : bytes),
-                            room -> {
-                                beganNs += stream.ports.clock().monotonicNs() - askedNs;
-                                return fetch(choice);
-                            });
-        });
+                    refuseIfBusy(choice.standing.missing());
+                    // The members' pages, and their copy with the cursors of the whole stream.
+                    long bytes = 2 * choice.keys.stream().mapToLong(Key::bytes).sum();
+                    long askedNs = stream.ports.clock().monotonicNs();
+                    return stream.ports
+                            .memory()
+                            .with(
+                                    new ClientMemory.Demand(
+                                            MemoryUse.TAILS, bytes <= TailAnswer.SMALL_BYTES_MAX ? 0 : bytes),
+                                    room -> {
+                                        beganNs += stream.ports.clock().monotonicNs() - askedNs;
+                                        return fetch(choice);
+                                    });
+                })
+                .map(tail -> {
+                    refuseIfBusy(Objects.requireNonNull(tail.seam()).missingMembers());
+                    return tail;
+                });
+    }
+
+    /** A member that waits for memory isn't missing, so the tail is refused in place of leaving it out. */
+    private void refuseIfBusy(List<Integer> missing) {
+        ClientMemory memory = stream.ports.memory();
+        if (!missing.isEmpty() && (hasBusyMember || memory.waiting() > 0)) {
+            throw memory.refusal(MemoryUse.TAILS);
+        }
     }
 
     private long leftMs() {
@@ -120,7 +137,11 @@ final class SpreadTail {
         return stream.askAll(
                         leftMs(),
                         member -> asked.test(member)
-                                ? stream.call(member, (calls, id) -> calls.keys(id, n, top, bytesMax))
+                                ? stream.call(
+                                        member,
+                                        (calls, id) -> calls.keys(id, n, top, bytesMax)
+                                                .andThen(keys -> hasBusyMember |= keys.failed()
+                                                        && SpreadPorts.is(Problem.Kind.OVERLOADED, keys.cause())))
                                 : null)
                 .map(answers -> choose(answers, top));
     }

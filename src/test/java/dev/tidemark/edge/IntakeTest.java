@@ -196,7 +196,7 @@ class IntakeTest {
             }
         });
         ConnectionMemory.Share other = memory.share(() -> {});
-        channel.write(Unpooled.directBuffer(600 << 10).writeZero(600 << 10));
+        var unused = channel.write(Unpooled.directBuffer(600 << 10).writeZero(600 << 10));
         channel.pipeline().get(Intake.class).count();
         other.holds(600 << 10);
         channel.runPendingTasks();

@@ -101,10 +101,15 @@ class MemoryBudgetIT {
         assertEquals(Collections.nCopies(400, List.of(0)), takes);
     }
 
-    @Test void xinfoShowsLargeFirstAndLastEntries() throws IOException { server.fill("info", 3, n -> 900_000);
-try (MarkReader client = new MarkReader(server.respPorts.get(0))) { assertEquals(List.of(0, 2), client.redis("XINFO STREAM info")); } }
+    @Test
+    void xinfoShowsLargeFirstAndLastEntries() throws IOException {
+        server.fill("info", 3, n -> 900_000);
+        try (MarkReader client = new MarkReader(server.respPorts.get(0))) {
+            assertEquals(List.of(0, 2), client.redis("XINFO STREAM info"));
+        }
+    }
 
-@Test
+    @Test
     void aWaitingTakeKeepsNoAcknowledgements() throws Exception {
         server.fill("acks", 1, n -> 0);
         Api api = server.api();

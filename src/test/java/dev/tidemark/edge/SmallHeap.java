@@ -70,7 +70,7 @@ final class SmallHeap implements AutoCloseable {
         }
 
         Awaitility.await()
-                .atMost(Duration.ofSeconds(120))
+                .atMost(Duration.ofMinutes(2))
                 .until(() -> count == 1
                         || nodes.stream()
                                 .map(node -> node.api().get("/metrics").text())

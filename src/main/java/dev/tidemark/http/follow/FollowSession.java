@@ -91,7 +91,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public void searched(FoundTail tail) {
-        searched = tail;
+        searched = tail.withoutEvents();
     }
 
     @Override

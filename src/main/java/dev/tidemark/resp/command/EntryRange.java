@@ -39,8 +39,9 @@ final class EntryRange {
     /** The events that the ranges of one answer keep. */
     static final class Kept {
         private long bytes;
-/** True if each range keeps its first page, however large: for an answer with few ranges that shows their first entries. */
-boolean firstPages; }
+        /** True if each range keeps its first page, however large: for an answer with few ranges that shows their first entries. */
+        boolean firstPages;
+    }
 
     private final Answer answer;
     private final Rules rules;
@@ -127,7 +128,7 @@ boolean firstPages; }
         count += Slice.count(events);
         last = last(events);
         long bytes = Slice.jsonBytes(events);
-        keepsAll &= kept.bytes == 0 || (kept.firstPages && pages.isEmpty()) ||  kept.bytes + bytes <= KEPT_BYTES_MAX;
+        keepsAll &= kept.bytes == 0 || (kept.firstPages && pages.isEmpty()) || kept.bytes + bytes <= KEPT_BYTES_MAX;
         if (keepsAll) {
             // Most answers have one page, which isn't worth a copy.
             List<Slice> page = kept.bytes == 0 ? events : Pinned.compact(events);

@@ -65,7 +65,7 @@ final class LongReply {
 
     @CanIgnoreReturnValue
     LongReply entries(List<Slice> events, EntryForm form) {
-        
+
         kept.addAll(events);
         for (Slice slice : events) {
             parts.add(new Part(slice.count(), i -> form.write(slice.chunk(), slice.from() + i, answer.out)));

@@ -111,7 +111,8 @@ final class StreamCommands {
         Request request = answer.request;
         boolean full = request.count() > 3;
         long count = full ? fullCount(request) : 1;
-        EntryRange.Kept kept = new EntryRange.Kept(); kept.firstPages = true;
+        EntryRange.Kept kept = new EntryRange.Kept();
+        kept.firstPages = true;
         EntryRange first = entries(answer, kept, name, count, false);
         EntryRange last = entries(answer, kept, name, 1, true);
         return ports.reads()
