@@ -91,6 +91,11 @@ public interface ArchiveAppender extends ArchiveReader {
      */
     Position entryOf(int stripe, long ordinal, Position after);
 
+    /** Free bytes on the archive's disk. */
+    default long freeBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** True if the archive holds anything of producers. Opens the archive. */
     boolean hasProducers();
 

@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
@@ -242,6 +243,13 @@ public final class StreamRecords {
             throw new IOException(FILE + " is of " + record.id() + ", which isn't what the folder is called");
         }
         return record;
+    }
+
+    /** Refuses a new stream if folders would take the room that deletions need. */
+    public void throwIfFull() {
+        if (Files.isDirectory(root) && Disk.REAL.usableBytes(root) < DiskReserve.FOLDER_BYTES) {
+            throw DiskReserve.refusal(DiskReserve.FOLDER_BYTES, root.toString());
+        }
     }
 
     /**

@@ -45,7 +45,7 @@ final class ShardDirectories {
         this.isUsed = isUsed;
         this.clock = clock;
         sweepAtNs = clock.monotonicNs();
-        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, DiskWatch.Space::of);
+        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, () -> 0, (bytes, why) -> {}, DiskWatch.Space::of);
     }
 
     /** See {@link ShardHost#trouble}. */

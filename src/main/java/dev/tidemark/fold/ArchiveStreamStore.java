@@ -93,6 +93,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
         StreamRecord record = stream.record();
         return written(record, () -> {
                     throwIfAllAreAbsent();
+                    records.throwIfFull();
                     records.create(record);
                 })
                 .compose(written -> {

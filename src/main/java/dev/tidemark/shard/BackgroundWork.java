@@ -27,6 +27,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
@@ -166,11 +167,14 @@ final class BackgroundWork implements Orphans.Ports {
     }
 
     /** Begins the upkeep of the shared queue, if there is one. */
-    void tend(YoungParts young, SafeMark prunable, FormatGate formats) {
+    void tend(YoungParts young, SafeMark prunable, DiskWatch disk, FormatGate formats) {
         if (young.exist()) {
             every(SURVEY_MS, "new streams still get folders", () -> young.admit(formats));
             onWorker(young::planAll).onFailure(failure -> LOG.error("the times of idle streams aren't known", failure));
-            every(QUEUE_BEAT_MS, "the shared queue can't be tended", () -> tendOn(young, prunable));
+            every(
+                    QUEUE_BEAT_MS,
+                    "the shared queue can't be tended",
+                    () -> tendOn(() -> young.tend(prunable, disk.spareBytes())));
             every(QUEUE_BEAT_MS, "the shared queue can't be named in Redis", young::register);
             every(
                     SURVEY_MS,
@@ -184,17 +188,17 @@ final class BackgroundWork implements Orphans.Ports {
         }
     }
 
-    private Future<?> tendOn(YoungParts young, SafeMark prunable) {
+    private Future<?> tendOn(Callable<Boolean> tend) {
         Promise<Void> done = Promise.promise();
-        tendOn(young, prunable, done);
+        tendOn(tend, done);
         return done.future();
     }
 
-    private void tendOn(YoungParts young, SafeMark prunable, Promise<Void> done) {
-        Future<Boolean> step = vertx.executeBlocking(() -> young.tend(prunable), false);
+    private void tendOn(Callable<Boolean> tend, Promise<Void> done) {
+        Future<Boolean> step = vertx.executeBlocking(tend, false);
         awaited(step).onComplete(ended -> {
             if (step.succeeded() && step.result() && !isStopping()) {
-                tendOn(young, prunable, done);
+                tendOn(tend, done);
             } else if (step.succeeded()) {
                 done.complete();
             } else {

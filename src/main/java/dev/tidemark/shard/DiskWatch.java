@@ -1,7 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.archive.ArchiveTroubles;
-import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.event.Limits;
 import dev.tidemark.http.Health.Status;
 import dev.tidemark.livelog.process.AppendOnlyFile;
@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public final class DiskWatch {
     private static final Pattern NETWORK_TYPES = Pattern.compile("nfs\\d?|cifs|smb.*|fuse\\.sshfs");
 
     /** Free bytes that the fold needs for a large slice, or for writing its file anew. */
-    private static final long FOLD_BYTES_MIN = StreamArchive.FREE_BYTES_MIN + 2 * Limits.SLICE_BYTES_MAX;
+    private static final long FOLD_BYTES_MIN = DiskReserve.GROWTH_BYTES + 2 * Limits.SLICE_BYTES_MAX;
     /** Free bytes below which there is a warning. */
     private static final long WARN_BYTES = 4 * FOLD_BYTES_MIN;
     /** Free bytes for appends between two looks. */
@@ -43,6 +44,10 @@ public final class DiskWatch {
      * Number of looks between two attempts to make Redis's files smaller while appends are refused. The first look makes the first attempt.
      */
     private static final int SHRINK_LOOKS = 600;
+    /** The same if Redis has let go of {@link #SHRINK_BYTES} that its files still hold. */
+    private static final int SHRINK_LOOKS_MIN = 3;
+
+    private static final long SHRINK_BYTES = 4 << 20;
 
     private static final int FILES_NAMED = 5;
 
@@ -50,6 +55,7 @@ public final class DiskWatch {
     private final Path archive;
     private final ArchiveTroubles troubles;
     private final @Nullable AppendOnlyFile redis;
+    private final LongSupplier redisBytes;
     private final BiConsumer<Long, String> room;
     private final Disks disks;
 
@@ -59,12 +65,18 @@ public final class DiskWatch {
     /** Free bytes on the disk of the archives at the last look. */
     private volatile long archiveFreeBytes;
 
+    /** Free bytes on that disk with which appends and folds go on. */
+    private volatile long archiveNeededBytes = FOLD_BYTES_MIN + RELIEF_BYTES;
+
     /** The kind of the file systems, which is found out at the first look. */
     private @Nullable State place;
 
+    private long archiveTotalBytes;
     private boolean refusing;
-    /** Number of looks since appends are refused. */
-    private int refused;
+    /** Number of looks since the last attempt to make Redis's files smaller, and Redis's memory at that time. */
+    private int shrunkLooks = SHRINK_LOOKS;
+
+    private long shrunkBytes;
 
     /** State of the disks. */
     public record State(Status status, String detail) {
@@ -110,6 +122,7 @@ public final class DiskWatch {
      * @param archive root of the archives, perhaps on another disk than {@code data}
      * @param redis files of our own Redis; null if Redis runs elsewhere. Then a full disk stops only the fold, and Redis's memory bounds
      *     the events that wait for the fold
+     * @param redisBytes gives the memory that Redis uses; 0 if that isn't known
      * @param room takes the bytes that appends may add until the next look, and an explanation for clients whose appends are refused
      */
     public DiskWatch(
@@ -117,12 +130,14 @@ public final class DiskWatch {
             Path archive,
             ArchiveTroubles troubles,
             @Nullable AppendOnlyFile redis,
+            LongSupplier redisBytes,
             BiConsumer<Long, String> room,
             Disks disks) {
         this.data = data;
         this.archive = archive;
         this.troubles = troubles;
         this.redis = redis;
+        this.redisBytes = redisBytes;
         this.room = room;
         this.disks = disks;
     }
@@ -151,6 +166,11 @@ public final class DiskWatch {
     /** Free bytes on the disk of the archives. */
     public long archiveFreeBytes() {
         return archiveFreeBytes;
+    }
+
+    /** Free bytes on the disk of the archives beyond those that appends and folds need; negative if some are lacking. Blocks. */
+    long spareBytes() throws IOException {
+        return disks.of(archive).freeBytes() - archiveNeededBytes;
     }
 
     /** Measures the room on the disks. */
@@ -185,13 +205,14 @@ public final class DiskWatch {
     /** Decides whether appends may go on, and tells the keepers. If the free room can't be found out, appends go on and Redis decides. */
     private State appends(AppendOnlyFile file) {
         try {
-            long free = disks.of(file.directory()).freeBytes();
-            long needed = FOLD_BYTES_MIN + APPEND_BYTES_MIN + file.rewriteBytes();
+            Space space = disks.of(file.directory());
+            long free = space.freeBytes();
+            long rewriteBytes = file.rewriteBytes();
+            long needed = FOLD_BYTES_MIN + APPEND_BYTES_MIN + rewriteBytes;
             refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
-            refused = refusing ? refused + 1 : 0;
-            if (refused % SHRINK_LOOKS == 1 && free >= needed - APPEND_BYTES_MIN) {
-                file.shrink();
-            }
+            // Two disks of one size pass for the same one, which only brings compactions forward.
+            archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
+            shrinkIfDue(file, free, rewriteBytes);
             String trouble = "the disk of " + file.directory() + " is nearly full: " + (free >> 20)
                     + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive;"
                     + " appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free";
@@ -203,10 +224,25 @@ public final class DiskWatch {
         }
     }
 
+    /** Deleted and trimmed events stay in Redis's files until these are written anew. The new file is no larger than Redis's memory. */
+    private void shrinkIfDue(AppendOnlyFile file, long freeBytes, long rewriteBytes) {
+        shrunkLooks = refusing ? shrunkLooks + 1 : SHRINK_LOOKS;
+        long usedBytes = redisBytes.getAsLong();
+        long heldBytes = usedBytes == 0 ? rewriteBytes : usedBytes;
+        boolean holdsLess = heldBytes + SHRINK_BYTES <= Math.max(shrunkBytes, rewriteBytes);
+        boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + DiskReserve.GROWTH_BYTES;
+        if (refusing && fits && shrunkLooks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)) {
+            shrunkLooks = 0;
+            shrunkBytes = heldBytes;
+            file.shrink();
+        }
+    }
+
     private State room(Path directory, String who) throws IOException {
         Space space = disks.of(directory);
         if (directory.equals(archive)) {
             archiveFreeBytes = space.freeBytes();
+            archiveTotalBytes = space.totalBytes();
         }
         if (!Files.isWritable(directory)) {
             return new State(Status.FAILING, directory + " can't be written");

@@ -261,6 +261,7 @@ public final class Shard {
                 found.data().archive(),
                 found.archive().troubles(),
                 found.live().appendOnlyFile(),
+                () -> pressure.usage().usedBytes(),
                 keepers::diskRoom,
                 DiskWatch.Space::of);
         background = new BackgroundWork(
@@ -352,7 +353,7 @@ public final class Shard {
         });
         if (interim == null) {
             background.start(audits, tier, idleMs);
-            background.tend(young, prunable, state.formats());
+            background.tend(young, prunable, disk, state.formats());
         } else {
             background.keep(retelling);
         }

@@ -217,8 +217,8 @@ final class YoungParts implements IdleStreams.Keys {
     }
 
     /** See {@link SharedQueue#tend}. */
-    boolean tend(SafeMark prunable) {
-        return queue.tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)));
+    boolean tend(SafeMark prunable, long spareBytes) {
+        return queue.tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
     }
 
     /** Looks for missing files of the queue, and removes damaged ones that a compaction has outdated. */

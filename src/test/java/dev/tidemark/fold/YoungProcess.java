@@ -248,10 +248,11 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
                     .forEach(this::foldAll);
         }
         try {
+            long spareBytes = world.clock.wallMs() / ERASE_MS % 2 == 0 ? 0 : Long.MAX_VALUE;
             Position copied = world.tierIsBehind ? Position.ZERO : Position.MAX;
             boolean unused = cluster == null
-                    ? queue.tend(stream -> copied, copied)
-                    : queue.tend(cluster::folderCopied, cluster.queueCopied());
+                    ? queue.tend(stream -> copied, copied, spareBytes)
+                    : queue.tend(cluster::folderCopied, cluster.queueCopied(), spareBytes);
         } catch (ArchiveException injected) {
             world.trace("the queue can't be tended: " + injected.getMessage());
             return;

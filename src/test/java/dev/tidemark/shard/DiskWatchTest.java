@@ -11,6 +11,7 @@ import dev.tidemark.livelog.process.AppendOnlyFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,8 @@ class DiskWatchTest {
     private Path data;
 
     private long freeBytes;
+    private long redisBytes;
+    private int rewrites;
     private long leftBytes = -1;
     private String trouble = "";
 
@@ -57,7 +60,7 @@ class DiskWatchTest {
                 return "nfs4";
             }
         };
-        DiskWatch watch = new DiskWatch(data, data, new ArchiveTroubles(), null, (bytes, why) -> {}, mounted);
+        DiskWatch watch = new DiskWatch(data, data, new ArchiveTroubles(), null, () -> 0, (bytes, why) -> {}, mounted);
         watch.look();
         assertEquals(Status.WARNING, watch.state().status());
         assertTrue(watch.state().detail().contains("network file system (nfs4)"));
@@ -75,6 +78,21 @@ class DiskWatchTest {
         assertEquals(0, leftBytes);
         look(watch, 117);
         assertEquals((16 + 16) * MIB / 3, leftBytes, "most of it is written already");
+    }
+
+    @Test
+    void redisWritesItsFilesAnewAgainWhenItHoldsLess() throws IOException {
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 100);
+        redisBytes = 150 * MIB;
+        DiskWatch watch = watch(true);
+        IntStream.range(0, 20).forEach(i -> look(watch, 190));
+        assertEquals(1, rewrites);
+
+        redisBytes = 120 * MIB;
+        IntStream.range(0, 20).forEach(i -> look(watch, 100));
+        assertEquals(1, rewrites, "the new file wouldn't fit");
+        IntStream.range(0, 20).forEach(i -> look(watch, 190));
+        assertEquals(2, rewrites);
     }
 
     private static void sized(Path path, long mib) throws IOException {
@@ -96,7 +114,8 @@ class DiskWatchTest {
                 data,
                 data,
                 new Archive(data, Limits.DEFAULT).troubles(),
-                ownRedis ? new AppendOnlyFile(data, 0, () -> {}) : null,
+                ownRedis ? new AppendOnlyFile(data, 0, () -> rewrites++) : null,
+                () -> redisBytes,
                 (left, why) -> {
                     leftBytes = left;
                     trouble = why;

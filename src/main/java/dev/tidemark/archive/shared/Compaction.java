@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gets outdated entries and removed streams out of the shared queue: begins a new file, writes each stream there once, and removes the
  * older files. Only the newest entry of a stream counts, so a kill at any step loses nothing, and the next start begins again.
+ * If room is short, each older file goes as soon as its streams are written, so that the room for one file is enough.
  * The caller holds {@link SharedWriter#writing} for each step.
  */
 final class Compaction {
@@ -38,8 +39,11 @@ final class Compaction {
     boolean isComplete;
 
     private long copied;
+    /** The last number of the files that go next. */
+    private long leaving;
+
     private Iterator<Row> unseen = Collections.emptyIterator();
-    /** The last entry that this compaction has written; 0 until that is known. */
+    /** The last entry that was written in the place of those files; 0 until that is known. */
     long end;
 
     Compaction(SharedLog log, Rows rows, SharedWriter writer) {
@@ -63,24 +67,26 @@ final class Compaction {
      * @param copiedToTier the entry up to which the queue may lose its files
      * @return false if there is nothing to do now
      */
-    boolean step(long copiedToTier) {
+    boolean step(long copiedToTier, boolean isRoomShort) {
         switch (state) {
-            case COPYING -> copy();
+            case COPYING -> copy(isRoomShort);
             case SEARCHING -> search();
             case WAITING -> {
                 if (log.indexed() < end || copiedToTier < end) {
                     return false;
                 }
-                isComplete = log.prune(cut);
-                state = State.DONE;
+                isComplete = log.prune(leaving);
+                state = leaving == cut ? State.DONE : State.COPYING;
             }
             case DONE -> {}
         }
         return state != State.DONE;
     }
 
-    private void copy() {
-        if (copied >= oldEnd) {
+    private void copy(boolean isRoomShort) {
+        long passed = copied >= oldEnd ? cut : isRoomShort ? log.beforeFileOf(copied) : 0;
+        if (passed > leaving) {
+            leaving = passed;
             beginSearch();
             return;
         }
@@ -110,12 +116,12 @@ final class Compaction {
                 Row row = unseen.next();
                 byte[] summary = row.summary;
                 long body = Summary.decode(summary).body();
-                boolean old = body > 0 && body <= cut;
+                boolean old = body > 0 && body <= leaving;
                 byte[] excerpts = old ? log.excerpts(body) : null;
                 if (old && excerpts == null) {
                     row.lose(summary);
                 }
-                if (old || row.entry <= cut) {
+                if (old || row.entry <= leaving) {
                     changes.add(again(row, summary, excerpts));
                 }
             }

@@ -16,6 +16,12 @@ import org.slf4j.LoggerFactory;
 final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
 
+    /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
+    private static final long SHORT_BYTES = 256L << 20;
+
+    /** On a full disk, a compaction is worth it for this part of a file. */
+    private static final int FILE_PART = 16;
+
     private final SharedLog log;
     private final Rows rows;
     private final SharedWriter writer;
@@ -56,14 +62,14 @@ final class QueueUpkeep {
     }
 
     /** See {@link SharedQueue#tend}. */
-    boolean tend(Function<StreamId, Position> copied, Position queueCopied) {
+    boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
         writer.writing.lock();
         try {
             dropMoved(copied);
             if (log.indexed() < log.end()) {
                 needsCompaction |= !log.extendIndex();
             }
-            return compact(queueCopied.ms()) || log.indexed() < log.end() - 1_000;
+            return compact(queueCopied.ms(), spareBytes) || log.indexed() < log.end() - 1_000;
         } finally {
             writer.writing.unlock();
         }
@@ -79,7 +85,7 @@ final class QueueUpkeep {
                 .toList());
     }
 
-    private boolean compact(long copied) {
+    private boolean compact(long copied, long spareBytes) {
         Compaction running = compaction;
         if (rows.hasBuried) {
             // The events of a deleted stream go on time, also if Redis is away and its tombstone stays.
@@ -91,15 +97,17 @@ final class QueueUpkeep {
             // A clock that was set back must not put an erasure off.
             boolean erases = removedMs != Long.MAX_VALUE
                     && Math.abs(wallMs.getAsLong() - removedMs) >= options.eraseWithinMs() / 4;
-            boolean halfOutdated = rows.writtenBytes - rows.liveBytes >= Math.max(rows.liveBytes, options.fileBytes());
-            if (!erases && !halfOutdated && !needsCompaction) {
+            long outdatedBytes = rows.writtenBytes - rows.liveBytes;
+            boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
+            boolean halfOutdated = outdatedBytes >= Math.max(rows.liveBytes, options.fileBytes());
+            if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
                 return false;
             }
             running = new Compaction(log, rows, writer);
             compaction = running;
             needsCompaction = false;
         }
-        boolean more = running.step(copied);
+        boolean more = running.step(copied, spareBytes < SHORT_BYTES);
         compactedThrough = Math.max(compactedThrough, running.end);
         if (running.isDone()) {
             needsCompaction |= !running.isComplete;

@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.PayloadRead;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
@@ -51,7 +52,7 @@ final class SharedLog {
     /** The highest number that was written. */
     private long written;
 
-    /** @param fileBytes size from which the next file begins */
+    /** @param fileBytes size of a file and its index from which the next file begins */
     SharedLog(Generation generation, ArchiveAppender entries, ArchiveAppender index, long fileBytes) {
         this.generation = generation;
         this.entries = entries;
@@ -97,6 +98,16 @@ final class SharedLog {
 
     long bytes() {
         return entries.bytes() + index.bytes();
+    }
+
+    long freeBytes() {
+        return entries.freeBytes();
+    }
+
+    /** The last number before the file of an entry; 0 if no older file is left. */
+    long beforeFileOf(long entry) {
+        long last = RollFiles.HOURLY.startMs(RollFiles.HOURLY.cycleOf(at(entry))) - 1;
+        return last < entries.earliest().ms() ? 0 : last;
     }
 
     // ---- reading
@@ -224,7 +235,8 @@ final class SharedLog {
 
     /** Gives the first of some numbers in a row, which lie in one file. */
     long take(int count) {
-        boolean full = entries.newestFileBytes() >= fileBytes
+        long indexBytes = indexed() > beforeFileOf(end()) ? index.newestFileBytes() : 0;
+        boolean full = entries.newestFileBytes() + indexBytes >= fileBytes
                 && entries.sliceEnd(at(end())).ms() > given;
         if (full || entries.sliceEnd(at(given + 1)).ms() < given + count) {
             given = entries.sliceEnd(at(given + 1)).ms();
@@ -287,7 +299,7 @@ final class SharedLog {
     }
 
     /**
-     * Removes the files up to a number that {@link #roll} gave. The entries go last, so that a start after a kill sees that some are left.
+     * Removes the files up to a number that ends a file. The entries go last, so that a start after a kill sees that some are left.
      *
      * @return false if some stay, as a file does that ends with the record of a loss
      */

@@ -504,9 +504,10 @@ public final class SharedQueue implements YoungStreams {
      * Does a bounded part of what the queue does by itself: extends the index, drops the entries of streams that have moved, compacts. Blocks.
      *
      * @param copied gives the position up to which the tier has a folder, and the queue itself; {@link Position#MAX} if nothing waits for it
+     * @param spareBytes room on the disk beyond that which appends and folds need; negative if some is lacking
      * @return true if there is more to do at once
      */
-    public boolean tend(Function<StreamId, Position> copied, Position queueCopied) {
-        return upkeep != null && upkeep.tend(copied, queueCopied);
+    public boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
+        return upkeep != null && upkeep.tend(copied, queueCopied, spareBytes);
     }
 }

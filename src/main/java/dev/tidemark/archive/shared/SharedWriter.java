@@ -1,5 +1,6 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.data.DiskReserve;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -101,18 +102,18 @@ final class SharedWriter {
         writing.lock();
         try {
             while (!through.done.isDone()) {
-                write(takeRound(waiting));
+                write(takeRound(waiting), false);
             }
         } finally {
             writing.unlock();
         }
     }
 
-    /** Writes some changes before all that wait. The caller holds {@link #writing}. */
+    /** Writes changes of the upkeep before all that wait. The caller holds {@link #writing}. */
     void first(List<Change> changes) {
         Queue<Change> left = new ArrayDeque<>(changes);
         while (!left.isEmpty()) {
-            write(takeRound(left));
+            write(takeRound(left), true);
         }
         changes.forEach(change -> await(change.done));
     }
@@ -127,13 +128,17 @@ final class SharedWriter {
         return round;
     }
 
-    private void write(List<Change> round) {
+    private void write(List<Change> round, boolean isUpkeep) {
         try {
+            long leftBytes = log.freeBytes()
+                    - round.stream()
+                            .mapToLong(change -> change.excerpts == null ? 0 : change.excerpts.length)
+                            .sum();
             List<Head> heads = new ArrayList<>();
             List<byte @Nullable []> bodies = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
             for (Change change : round) {
-                stage(change, heads, bodies, newest);
+                stage(ifThereIsRoom(change, isUpkeep, leftBytes), heads, bodies, newest);
             }
             if (!heads.isEmpty()) {
                 write(heads, bodies);
@@ -142,6 +147,31 @@ final class SharedWriter {
         } catch (RuntimeException | Error failure) {
             round.forEach(change -> change.done.completeExceptionally(failure));
         }
+    }
+
+    /** The same change, but refused if the disk is too full for its kind. So a fold that doesn't fit holds up no deletion. */
+    private Change ifThereIsRoom(Change change, boolean isUpkeep, long leftBytes) {
+        if (leftBytes >= DiskReserve.GROWTH_BYTES) {
+            return change;
+        }
+        Function<@Nullable Head, @Nullable Head> checked = before -> {
+            Head next = change.next.apply(before);
+            long reserveBytes = isUpkeep ? DiskReserve.COMPACTION_BYTES : reserveBytes(change, before, next);
+            if (next != null && leftBytes < reserveBytes) {
+                // A missing folder has no free bytes either, and gets its own error.
+                long unused = log.prove();
+                throw DiskReserve.refusal(reserveBytes, "the shared queue");
+            }
+            return next;
+        };
+        return new Change(change.name, change.generation, checked, change.excerpts, change.done);
+    }
+
+    private long reserveBytes(Change change, @Nullable Head before, @Nullable Head next) {
+        boolean creates = before == null && next != null && next.kind() == Head.Kind.STREAM;
+        return creates || change.excerpts != null
+                ? DiskReserve.GROWTH_BYTES
+                : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 
     /** Applies a change to its stream's entry in this round. A round has one entry for each stream. */

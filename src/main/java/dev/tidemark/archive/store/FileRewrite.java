@@ -24,16 +24,16 @@ final class FileRewrite {
     /** Directory below the archive's, in which the new file is made. */
     static final String DIRECTORY = "rewrite.tmp";
 
-    /** Space that must stay free, so that a mapped write never meets a full disk. */
-    static final long FREE_BYTES_MIN = 64L << 20;
-
     private static final int RESERVE_STEP = 4 << 20;
 
     private final ArchiveFolder folder;
     private final int blockBytes;
     private final Disk disk;
+    private final long reserveBytes;
 
-    FileRewrite(ArchiveFolder folder, int blockBytes, Disk disk) {
+    /** @param reserveBytes space that must stay free */
+    FileRewrite(ArchiveFolder folder, int blockBytes, Disk disk, long reserveBytes) {
+        this.reserveBytes = reserveBytes;
         this.folder = folder;
         this.blockBytes = blockBytes;
         this.disk = disk;
@@ -68,7 +68,7 @@ final class FileRewrite {
         Path old = folder.file(to.cycle);
         Path directory = folder.path().resolve(DIRECTORY);
         Disk.deleteTree(directory);
-        if (disk.usableBytes(folder.path()) < to.end + FREE_BYTES_MIN) {
+        if (disk.usableBytes(folder.path()) < to.end + reserveBytes) {
             throw new ArchiveException(ArchiveException.Kind.DISK_FULL, "no space to write " + old + " anew");
         }
         Disk.createDirectories(directory);

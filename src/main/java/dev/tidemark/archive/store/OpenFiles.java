@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
@@ -176,6 +177,11 @@ public final class OpenFiles {
     /** True if this is a part of the shared queue, whose ids are no times. */
     boolean isShared() {
         return owner.id().name().isShared();
+    }
+
+    /** The space that a write must leave free. The writer of the shared queue keeps more by itself, by the kind of each entry. */
+    long reserveBytes() {
+        return isShared() ? DiskReserve.LAST_BYTES : DiskReserve.GROWTH_BYTES;
     }
 
     boolean isAdopted() {

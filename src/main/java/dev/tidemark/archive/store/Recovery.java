@@ -41,6 +41,7 @@ public final class Recovery {
     private final ArchiveFolder folder;
     private final int blockBytes;
     private final Disk disk;
+    private final FileRewrite rewrite;
     private final Position through;
     private final Position knownForced;
     /** The last result of reading a file's end. */
@@ -50,7 +51,14 @@ public final class Recovery {
      * @param through greatest W that the archive can have: what lies above was never published, and doesn't count
      * @param knownForced an event that is known to have been forced; {@link Position#ZERO} for none
      */
-    Recovery(ArchiveFolder folder, int blockBytes, Disk disk, Position through, Position knownForced) {
+    Recovery(
+            ArchiveFolder folder,
+            int blockBytes,
+            Disk disk,
+            long reserveBytes,
+            Position through,
+            Position knownForced) {
+        rewrite = new FileRewrite(folder, blockBytes, disk, reserveBytes);
         this.knownForced = knownForced;
         this.folder = folder;
         this.blockBytes = blockBytes;
@@ -111,7 +119,7 @@ public final class Recovery {
             }
             if (!good) {
                 LOG.warn("{} is good up to its excerpt {}, {}; the rest isn't used", file, end.count, end.last);
-                new FileRewrite(folder, blockBytes, disk).keep(reader, end, true);
+                rewrite.keep(reader, end, true);
             }
             reader.close();
             return end;
@@ -233,7 +241,7 @@ public final class Recovery {
             if (there) {
                 to.end = reader.end();
                 if (reader.read(to.cycle, to.count) != Found.NOTHING || reader.count(to.cycle) != to.count) {
-                    new FileRewrite(folder, blockBytes, disk).keep(reader, to, false);
+                    rewrite.keep(reader, to, false);
                 }
             }
             reader.close();

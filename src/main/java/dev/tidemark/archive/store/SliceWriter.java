@@ -3,6 +3,7 @@ package dev.tidemark.archive.store;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.ProducerCheckpoint;
@@ -165,11 +166,11 @@ final class SliceWriter {
     }
 
     /** Appends a checkpoint, see {@link ArchiveAppender#appendProducers}. */
-    void producers(Map<Integer, List<StoredRequest>> requests) throws IOException {
+    void producers(Map<Integer, List<StoredRequest>> requests, long reserveBytes) throws IOException {
         List<ProducerCheckpoint.Part> parts = ProducerCheckpoint.parts(requests);
         long bytes = parts.stream().mapToLong(part -> part.bytesMax() + 8).sum();
         Position at = appended.last;
-        prepare(cycleFor(at), parts.size(), bytes);
+        prepare(cycleFor(at), parts.size(), bytes, reserveBytes);
         try (FileLease lease = files.lease()) {
             for (ProducerCheckpoint.Part part : parts) {
                 lease.queue().codec().producers(part, at);
@@ -196,10 +197,12 @@ final class SliceWriter {
 
     /** Makes room in the file of {@code cycle}, which may be new, for so many events or other excerpts, and their bytes. */
     private void prepare(int cycle, int excerpts, long bytes) throws IOException {
-        if (archive.disk().usableBytes(folder.path()) < bytes + FileRewrite.FREE_BYTES_MIN) {
-            throw new ArchiveException(
-                    ArchiveException.Kind.DISK_FULL,
-                    "less than " + (FileRewrite.FREE_BYTES_MIN >> 20) + " MiB would be left on the disk of " + folder);
+        prepare(cycle, excerpts, bytes, files.reserveBytes());
+    }
+
+    private void prepare(int cycle, int excerpts, long bytes, long reserveBytes) throws IOException {
+        if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
+            throw DiskReserve.refusal(reserveBytes, folder.toString());
         }
         boolean rolls = cycle != appended.cycle;
         if (rolls || unforced + excerpts > Recovery.UNFORCED_MAX) {

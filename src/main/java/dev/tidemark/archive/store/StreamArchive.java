@@ -13,6 +13,7 @@ import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.check.ProvenEnd;
 import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
@@ -60,8 +61,6 @@ import org.jspecify.annotations.Nullable;
  * files are closed; they open when they are needed.
  */
 public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source {
-    /** Space that must stay free on the disk: with less, nothing is appended. */
-    public static final long FREE_BYTES_MIN = FileRewrite.FREE_BYTES_MIN;
 
     private final Archive archive;
     private final StreamId id;
@@ -220,7 +219,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     private Recovery recovery() {
         return new Recovery(
-                folder, archive.blockBytes(), archive.disk(), opened ? watermark() : Position.MAX, knownForced);
+                folder,
+                archive.blockBytes(),
+                archive.disk(),
+                files.reserveBytes(),
+                opened ? watermark() : Position.MAX,
+                knownForced);
     }
 
     private void takeUp(ArchiveTotals end) {
@@ -365,6 +369,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     // ---- writes
 
     @Override
+    public long freeBytes() {
+        return archive.disk().usableBytes(path());
+    }
+
+    @Override
     public Position sliceEnd(Position first) {
         open();
         return writer.sliceEnd(first);
@@ -382,7 +391,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public void appendProducers(Map<Integer, List<StoredRequest>> requests) {
-        change(() -> writer.producers(requests));
+        change(() -> writer.producers(requests, files.reserveBytes()));
     }
 
     /** Notes that a copy lacks events up to a position, without knowing their ordinals. An event must follow before the next publication. */
@@ -482,7 +491,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             Pruning pruning =
                     files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
             if (hasProducers() && !view.end().producers.from().isAfter(pruning.through())) {
-                appendProducers(producers());
+                Map<Integer, List<StoredRequest>> remembered = producers();
+                change(() -> writer.producers(remembered, DiskReserve.CHANGE_BYTES));
                 force();
                 publish(end);
             }
@@ -518,7 +528,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             try (ReaderLease lease = files.lease()) {
                 FileMending mending =
                         new FileMending(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
-                mended = new FileRewrite(folder, archive.blockBytes(), archive.disk()).mend(mending, end);
+                mended = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
+                        .mend(mending, end);
             } catch (IOException e) {
                 // The file may be another one by now. The next look at the end finds that out.
                 files.retire();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives the options of shards from the configuration of their process. */
 public final class ShardSettings {
-    private static final long SHARED_FILE_BYTES = 32 << 20;
+    private static final long SHARED_FILE_BYTES = 16 << 20;
 
     /** The values of {@code limits.streams: auto}, without and with the shared queue. */
     private static final int FOLDERS_MAX = 100_000;
