@@ -37,6 +37,7 @@ public final class Catalog {
     private final FormatGate formats;
     private final SettingRules rules;
     private final List<StreamRule> byName;
+    private final long lastLoss;
     private final Clock clock;
     private final RandomGenerator random;
     private final Turns<StreamId> writes;
@@ -53,19 +54,24 @@ public final class Catalog {
             Clock clock,
             RandomGenerator random,
             CallerContext callers) {
-        this(store, formats, defaults, List.of(), clock, random, callers);
+        this(store, formats, defaults, List.of(), 0, clock, random, callers);
     }
 
-    /** @param byName the rules that give new streams their lifetimes */
+    /**
+     * @param byName the rules that give new streams their lifetimes
+     * @param lastLoss the {@link StreamRecord#afterLoss} of new streams
+     */
     public Catalog(
             RecordStore store,
             FormatGate formats,
             StreamSettings defaults,
             List<StreamRule> byName,
+            long lastLoss,
             Clock clock,
             RandomGenerator random,
             CallerContext callers) {
         this.byName = byName;
+        this.lastLoss = lastLoss;
         this.store = store;
         this.formats = formats;
         this.clock = clock;
@@ -122,7 +128,8 @@ public final class Catalog {
 
     /** The same for another member, with the head's generation and choices. */
     public CatalogEntry draftMember(StreamRecord head, Membership member) {
-        return found(new StreamRecord(head.id(), head.settings(), head.createdMs(), false, null, 0, null, member));
+        return found(new StreamRecord(
+                head.id(), head.settings(), head.createdMs(), false, null, 0, null, member, null, lastLoss));
     }
 
     private CatalogEntry draft(
@@ -135,7 +142,7 @@ public final class Catalog {
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
         return new CatalogEntry(
-                new StreamRecord(id, chosen, clock.wallMs(), false, adoption, 0, null, membership),
+                new StreamRecord(id, chosen, clock.wallMs(), false, adoption, 0, null, membership, null, lastLoss),
                 rules.checked(id, chosen));
     }
 
@@ -200,7 +207,7 @@ public final class Catalog {
             StreamRecord ended = stream.record;
             Renewal both = new Renewal(
                     new CatalogEntry(ended.past(past, nowMs), stream.settings),
-                    new CatalogEntry(ended.renewed(Generation.adopted(random), nowMs), stream.settings));
+                    new CatalogEntry(ended.renewed(Generation.adopted(random), nowMs, lastLoss), stream.settings));
             return store.rename(ended, both.past, both.next).map(renamed -> {
                 stream.hasEnded = true;
                 return both;

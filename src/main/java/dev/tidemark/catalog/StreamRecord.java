@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param keyEnds the ends of an adopted stream that its events don't show; null if there are none
  * @param membership its place in a spread stream; null for other streams
  * @param life null until the stream gets a lifetime, or is about to be finished
+ * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss
+ *     took nothing of this stream. Times couldn't prove that, because clocks and ids may be ahead
  */
 public record StreamRecord(
         StreamId id,
@@ -41,7 +43,8 @@ public record StreamRecord(
         long revision,
         @Nullable KeyEnds keyEnds,
         @Nullable Membership membership,
-        @Nullable Life life) {
+        @Nullable Life life,
+        long afterLoss) {
     public StreamRecord {
         settings = Map.copyOf(settings);
     }
@@ -73,7 +76,7 @@ public record StreamRecord(
             long revision,
             @Nullable KeyEnds keyEnds,
             @Nullable Membership membership) {
-        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null);
+        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0);
     }
 
     /** A record that was never changed. */
@@ -93,14 +96,16 @@ public record StreamRecord(
                 .anyMatch(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
         Life next = anew ? new Life(Math.max(nowMs, idleFromMs()), keyGoneMs()) : life;
-        return new StreamRecord(id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next);
+        return new StreamRecord(
+                id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss);
     }
 
     /** The next revision, with another life; this one if it is the same. */
     public StreamRecord with(Life next) {
         return next.equals(life)
                 ? this
-                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, membership, next);
+                : new StreamRecord(
+                        id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, membership, next, afterLoss);
     }
 
     /** The time before which the stream isn't idle, Unix milliseconds. */
@@ -118,7 +123,8 @@ public record StreamRecord(
         KeyEnds ends = new KeyEnds(began, Position.max(lostThrough, lostThrough()));
         return ends.equals(keyEnds)
                 ? this
-                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, ends, membership, life);
+                : new StreamRecord(
+                        id, settings, createdMs, deleted, adoption, revision + 1, ends, membership, life, afterLoss);
     }
 
     /** The next revision of a spread stream's head, in another state; this one if it has that state. */
@@ -126,19 +132,30 @@ public record StreamRecord(
         Membership next = new Membership(0, state);
         return next.equals(membership)
                 ? this
-                : new StreamRecord(id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, next, life);
+                : new StreamRecord(
+                        id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, next, life, afterLoss);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
     StreamRecord past(StreamName name, long nowMs) {
         Life ended = settings.containsKey(Setting.EXPIRE_AFTER) ? new Life(nowMs, 0) : null;
         return new StreamRecord(
-                new StreamId(name, id.generation()), settings, createdMs, false, null, 0, keyEnds, null, ended);
+                new StreamId(name, id.generation()),
+                settings,
+                createdMs,
+                false,
+                null,
+                0,
+                keyEnds,
+                null,
+                ended,
+                afterLoss);
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
-    StreamRecord renewed(Generation next, long nowMs) {
-        return new StreamRecord(new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null);
+    StreamRecord renewed(Generation next, long nowMs, long lastLoss) {
+        return new StreamRecord(
+                new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null, null, lastLoss);
     }
 
     /** The record that takes this one's place when the stream is deleted. */

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,17 +37,23 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private final StreamRecords records;
     private final LiveLogAdmin liveLog;
     private final FoldWorkers fold;
+    private final BiConsumer<StreamRecord, Runnable> creating;
     private final ObjIntConsumer<StreamId> removed;
     /** The streams that have a folder, deleted ones too until that is removed. */
     private final Map<StreamId, CatalogEntry> known = new ConcurrentHashMap<>();
 
-    /** @param removed is told, on the stream's lane, of each deleted stream of which only the tombstone is left, with its number of stripes */
+    /**
+     * @param creating runs the write of each new stream's record, on the stream's lane
+     * @param removed is told, on the stream's lane, of each deleted stream of which only the tombstone is left, with its number of stripes
+     */
     public ArchiveStreamStore(
             Archive archive,
             StreamRecords records,
             LiveLogAdmin liveLog,
             FoldWorkers fold,
+            BiConsumer<StreamRecord, Runnable> creating,
             ObjIntConsumer<StreamId> removed) {
+        this.creating = creating;
         this.removed = removed;
         this.archive = archive;
         this.records = records;
@@ -94,7 +101,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
         return written(record, () -> {
                     throwIfAllAreAbsent();
                     records.throwIfFull();
-                    records.create(record);
+                    creating.accept(record, () -> records.create(record));
                 })
                 .compose(written -> {
                     found(stream);

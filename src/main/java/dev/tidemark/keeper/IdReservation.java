@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -45,6 +46,7 @@ public final class IdReservation {
 
     private final Stop stop;
     private final long lostBelowMs;
+    private final long lossMark;
     private final LastAcknowledged acknowledged;
     private final AtomicBoolean raising = new AtomicBoolean();
     private final AtomicLong usedMs = new AtomicLong();
@@ -57,6 +59,7 @@ public final class IdReservation {
      * @param cleanStart true if the predecessor stopped cleanly, so that nothing of it can still be on its way to Redis
      * @param stop the frontiers at a clean stop; otherwise only the time at which the predecessor's ids began
      * @param lostBelowMs Redis may have lost the newest events that were acknowledged before this time, without a trace; 0 if it never did
+     * @param lossMark names the newest such loss; 0 for none
      * @param acknowledged the last entries that the predecessor acknowledged
      * @param alone true if no connection of the predecessor is left from which something could still arrive
      */
@@ -67,10 +70,12 @@ public final class IdReservation {
             boolean cleanStart,
             Stop stop,
             long lostBelowMs,
+            long lossMark,
             LastAcknowledged acknowledged,
             boolean alone) {
         this.lostBelowMs = believable(lostBelowMs, clock.wallMs());
         this.acknowledged = acknowledged;
+        this.lossMark = lossMark;
         this.store = store;
         this.clock = clock;
         boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
@@ -182,9 +187,9 @@ public final class IdReservation {
         }
     }
 
-    /** True if a stream of that age may have had more events than this start finds. */
-    public boolean doubts(long createdMs) {
-        return first || createdMs < lostBelowMs;
+    /** True if an adopted stream may have had more events than this start finds. */
+    public boolean doubts(StreamRecord stream) {
+        return first || stream.createdMs() < lostBelowMs(stream);
     }
 
     /** True if the predecessor stopped in order. */
@@ -197,9 +202,14 @@ public final class IdReservation {
         return cleanStart && stop.folded();
     }
 
-    /** A time: streams whose last known event is older may have lost later ones. */
-    public long lostBelowMs() {
-        return lostBelowMs;
+    /** A time: if the stream's last known event is older, later ones may be lost. 0 if the stream was created after the last loss. */
+    public long lostBelowMs(StreamRecord stream) {
+        return lossMark != 0 && stream.afterLoss() == lossMark ? 0 : lostBelowMs;
+    }
+
+    /** The {@link StreamRecord#afterLoss} of streams that are created now. */
+    public long lossMark() {
+        return lossMark;
     }
 
     /** The last acknowledged entry of each stripe, by the predecessor and since. */

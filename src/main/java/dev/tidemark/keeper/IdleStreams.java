@@ -127,7 +127,8 @@ public final class IdleStreams {
         // Damage may have taken a finish, and then the stream is open again, as after a start.
         stream.finish = finish;
         idling.last = stored.last();
-        idling.isWhole = !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs());
+        idling.isWhole =
+                !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
         idling.lacksKeys = !idling.staysAwake;
         idling.isIdle = true;
     }
@@ -271,7 +272,7 @@ public final class IdleStreams {
     /** @param newest the end of the stream as its keeper has seen it, which may be that of a loss */
     private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest) {
         long lifetimeMs = stored.finish() == null ? settings.lifetimeMs() : settings.expireAfterMs();
-        long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs() - 1) : 0;
+        long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
         long idleFromMs =
                 Math.max(stored.record().idleFromMs(), Math.max(stored.last().ms(), lostMs));
         long dueMs = Math.min(

@@ -210,7 +210,7 @@ public final class Shard {
                 new FoldPorts(keepers, managed, managed, this::archive, pressure, trimmable, rules.prunable(), clock),
                 callers,
                 young.exist() && options.shards() == 1 ? YOUNG_FOLD_LANES : FOLD_LANES);
-        folders = new ArchiveStreamStore(found.archive(), found.records(), managed, fold, this::removed);
+        folders = new ArchiveStreamStore(found.archive(), found.records(), managed, fold, ids::creating, this::removed);
         store = new StreamStore(young.queue(), folders, managed, fold, this::leftRedis, callers);
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
@@ -219,6 +219,7 @@ public final class Shard {
                 state.formats(),
                 options.streams().defaults(),
                 options.streams().rules(),
+                ids.ids.lossMark(),
                 clock,
                 new SecureRandom(),
                 callers);
@@ -462,6 +463,7 @@ public final class Shard {
 
     private void removed(StreamId stream, int stripes) {
         leftRedis();
+        ids.removed(stream, stripes);
         state.removed(stream, stripes, tier);
     }
 

@@ -2,8 +2,11 @@ package dev.tidemark.shard;
 
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.CallerContext;
@@ -69,6 +72,26 @@ final class ShardIds {
     /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */
     boolean wasOpen(Generation stream) {
         return acknowledged.has(stream);
+    }
+
+    /** Notes that a new stream has acknowledged nothing, and then writes its record. So keys that a kill keeps from being made don't pass for lost ones. Blocks. */
+    void creating(StreamRecord stream, Runnable writeRecord) {
+        for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
+            acknowledged.slot(new StripeId(stream.id(), i)).acknowledged(Position.ZERO, 0);
+        }
+        try {
+            writeRecord.run();
+        } catch (RuntimeException failure) {
+            removed(stream.id(), stream.stripes());
+            throw failure;
+        }
+    }
+
+    /** Frees the notes of a deleted stream, also of stripes that no keeper has opened. May block. */
+    void removed(StreamId stream, int stripes) {
+        for (int i = 0; i < stripes; i++) {
+            acknowledged.slot(new StripeId(stream, i)).free();
+        }
     }
 
     private Future<Void> reserve(long highMs, long startMs) {

@@ -100,6 +100,7 @@ class FoldWorkersTest {
                     new StreamRecords(folder),
                     liveLog,
                     lanes,
+                    (created, write) -> write.run(),
                     (id, stripes) -> new StreamRecords(folder).remove(id)));
             await(lanes.deploy(vertx, id -> {}));
             FixedStream stream = new FixedStream(new StreamId(new StreamName("gone"), new Generation(1)), Map.of());
@@ -223,7 +224,12 @@ class FoldWorkersTest {
             FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 2);
             await(lanes.deploy(vertx, id -> {}));
             ArchiveStreamStore store = new ArchiveStreamStore(
-                    archive, records, liveLog, lanes, (id, stripes) -> new StreamRecords(folder).remove(id));
+                    archive,
+                    records,
+                    liveLog,
+                    lanes,
+                    (created, write) -> write.run(),
+                    (id, stripes) -> new StreamRecords(folder).remove(id));
             store.found(entry(record));
             ArchiveContract.fold(store.archive(old), adopted, Sample.run(0, 1, 10));
             await(store.rename(

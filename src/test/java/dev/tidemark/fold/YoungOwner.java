@@ -68,6 +68,7 @@ abstract class YoungOwner implements IdleStreams.Keys, LiveLogAdmin {
                 format -> Future.succeededFuture(),
                 defaults,
                 YoungSimulation.RULES,
+                ids.lossMark(),
                 clock,
                 world.random,
                 Promise::promise);

@@ -29,6 +29,7 @@ class IdReservationTest {
                 false,
                 IdReservation.Stop.NONE,
                 0,
+                0,
                 new FakeAcknowledged(),
                 false);
     }
@@ -101,6 +102,7 @@ class IdReservationTest {
                 true,
                 stop,
                 0,
+                0,
                 new FakeAcknowledged(),
                 false);
         assertEquals(0, clean.mintFromMs());
@@ -117,6 +119,7 @@ class IdReservationTest {
                 5,
                 true,
                 IdReservation.Stop.NONE,
+                0,
                 0,
                 new FakeAcknowledged(),
                 false);

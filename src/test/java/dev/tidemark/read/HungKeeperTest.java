@@ -82,6 +82,7 @@ class HungKeeperTest {
                 true,
                 IdReservation.Stop.NONE,
                 0,
+                0,
                 new FakeAcknowledged(),
                 false);
         reservation.ensure(clock.wallMs());

@@ -70,6 +70,7 @@ final class LifeProcess implements RecordStore, Appends {
                 format -> Future.succeededFuture(),
                 StreamSettings.DEFAULT,
                 rules,
+                0,
                 clock,
                 world.random,
                 Promise::promise);

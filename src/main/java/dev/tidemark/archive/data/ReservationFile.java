@@ -43,6 +43,7 @@ public final class ReservationFile {
      * @param stoppedMs time that no stream's clock had passed at a clean stop; for a running process, the time where its ids began
      * @param lostBelowMs Redis may have lost the newest entries that were acknowledged before this time, Unix ms, and nothing there tells;
      *     0 if that never happened
+     * @param lossMark differs for each start that has suspected such a loss; 0 if none has, or if an older version wrote last
      * @param frontiers positions up to which order was final at a clean stop, for streams where {@code stoppedMs} doesn't tell
      */
     public record Reservation(
@@ -51,6 +52,7 @@ public final class ReservationFile {
             @Nullable String redisRunId,
             long stoppedMs,
             long lostBelowMs,
+            long lossMark,
             Map<StreamId, Position> frontiers) {
         public Reservation {
             frontiers = Map.copyOf(frontiers);
@@ -68,7 +70,7 @@ public final class ReservationFile {
 
         /** The reservation of a running process whose ids begin at {@code startMs}. */
         public static Reservation running(long highMs, long startMs, @Nullable String redisRunId, long lostBelowMs) {
-            return new Reservation(highMs, false, redisRunId, startMs, lostBelowMs, Map.of());
+            return new Reservation(highMs, false, redisRunId, startMs, lostBelowMs, 0, Map.of());
         }
     }
 
@@ -90,6 +92,7 @@ public final class ReservationFile {
                     json.getString("redis_run_id"),
                     json.getLong("stopped_ms", 0L),
                     json.getLong("lost_below_ms", 0L),
+                    json.getLong("loss_mark", 0L),
                     frontiers(json.getJsonArray("frontiers", new JsonArray())));
         } catch (NoSuchFileException e) {
             return null;
@@ -170,6 +173,9 @@ public final class ReservationFile {
                 .put("clean", reservation.clean())
                 .put("stopped_ms", reservation.stoppedMs())
                 .put("lost_below_ms", reservation.lostBelowMs());
+        if (reservation.lossMark() != 0) {
+            json.put("loss_mark", reservation.lossMark());
+        }
         JsonArray frontiers = new JsonArray();
         reservation
                 .frontiers()

@@ -83,7 +83,8 @@ record Head(
                 record.revision(),
                 record.keyEnds(),
                 null,
-                life == null ? null : new StreamRecord.Life(0, life.keyGoneMs()));
+                life == null ? null : new StreamRecord.Life(0, life.keyGoneMs()),
+                record.afterLoss());
         return new Head(
                 kind,
                 name,
@@ -131,7 +132,8 @@ record Head(
                 parsed.revision(),
                 parsed.keyEnds(),
                 null,
-                life == null ? null : new StreamRecord.Life(idleFromMs, life.keyGoneMs()));
+                life == null ? null : new StreamRecord.Life(idleFromMs, life.keyGoneMs()),
+                parsed.afterLoss());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

@@ -102,7 +102,7 @@ public final class AdoptedStripe extends StripeOwner {
 
     /** The end of the stream, without a note. The stripe must be open. */
     public Opened end() {
-        boolean inDoubt = loop.reservation.doubts(stream.createdMs());
+        boolean inDoubt = loop.reservation.doubts(stream.record());
         return new Opened(
                 newest,
                 stream.snapshot().end(),

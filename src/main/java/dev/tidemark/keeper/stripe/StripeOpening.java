@@ -211,7 +211,7 @@ public final class StripeOpening {
             // The shared queue notes a loss at the end without an ordinal.
             through = Position.max(through, archived.once());
         }
-        through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs()));
+        through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs(context.stream.record())));
         Membership member = context.stream.membership();
         through = Position.max(through, EventId.lastBefore(member == null ? 0 : member.lostBelowMs()));
         if (!Mint.isFence(there.lastGenerated())) {

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.runtime.Clock;
+import java.util.Map;
 
 /**
  * The state that the previous owner left, as far as it can be believed. A pure function of the {@link Evidence}.
@@ -14,18 +15,25 @@ import dev.tidemark.runtime.Clock;
  * @param stop positions of the streams when that owner stopped
  * @param lostBelowMs events that were acknowledged before this time may be lost behind the last one found, Unix milliseconds; 0 if none may
  *     be lost
+ * @param lossMark tells the newest of these suspicions from all others, also from one with the same time; 0 if there is none
  * @param lastIsKnown true if all of its acknowledgements are written down; then each stripe sees at its opening exactly what Redis lacks
  * @param doubt the reason why this start suspects a new loss, for the log; empty if it suspects none
  */
 public record RecoveredState(
-        long startMs, boolean clean, IdReservation.Stop stop, long lostBelowMs, boolean lastIsKnown, String doubt) {
+        long startMs,
+        boolean clean,
+        IdReservation.Stop stop,
+        long lostBelowMs,
+        long lossMark,
+        boolean lastIsKnown,
+        String doubt) {
 
     public static RecoveredState of(Evidence evidence) {
         Reservation last = evidence.reserved().last();
         boolean exact = evidence.acknowledged().isExact();
         boolean outdated = isOutdated(evidence);
         if (last == null && !outdated) {
-            return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, exact, "");
+            return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, 0, exact, "");
         }
         Reservation left = last == null ? Reservation.running(0, null) : last;
         boolean restored = evidence.reserved().isRestored();
@@ -40,11 +48,13 @@ public record RecoveredState(
         String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
         String doubt = redisMayHaveLost ? reason : "";
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
+        boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
         return new RecoveredState(
                 startMs,
                 left.clean() && !outdated && doubt.isEmpty(),
                 new IdReservation.Stop(left.stoppedMs(), left.frontiers(), !restored),
                 IdReservation.believable(lostBelowMs, evidence.nowMs()),
+                keepsMark ? left.lossMark() : Math.max(left.lossMark() + 1, evidence.nowMs()),
                 exact && !outdated,
                 doubt);
     }
@@ -111,7 +121,7 @@ public record RecoveredState(
      * @param alone true if no connection of the previous owner is left
      */
     public IdReservation ids(IdReservation.Store store, Clock clock, LastAcknowledged acknowledged, boolean alone) {
-        return new IdReservation(store, clock, startMs, clean, stop, lostBelowMs, acknowledged, alone);
+        return new IdReservation(store, clock, startMs, clean, stop, lostBelowMs, lossMark, acknowledged, alone);
     }
 
     /**
@@ -120,12 +130,12 @@ public record RecoveredState(
      * @param redis run id of the Redis whose loss would take acknowledged events
      */
     public Reservation running(long highMs, long fromMs, String redis) {
-        return Reservation.running(highMs, fromMs, redis, lostBelowMs);
+        return new Reservation(highMs, false, redis, fromMs, lostBelowMs, lossMark, Map.of());
     }
 
     /** The evidence that the new owner leaves when it stops in order. */
     public Reservation stopped(IdReservation ids, IdReservation.Stop at, String redis) {
         long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
-        return new Reservation(highMs, true, redis, at.ms(), lostBelowMs, at.frontiers());
+        return new Reservation(highMs, true, redis, at.ms(), lostBelowMs, lossMark, at.frontiers());
     }
 }

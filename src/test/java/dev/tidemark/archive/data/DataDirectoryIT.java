@@ -179,7 +179,7 @@ class DataDirectoryIT {
             assertEquals(first, file.read());
             StreamId stream = new StreamId(new StreamName("a/ü \"b"), new Generation(77));
             ReservationFile.Reservation second =
-                    new ReservationFile.Reservation(456, true, "abc", 455, 0, Map.of(stream, new Position(455, 7)));
+                    new ReservationFile.Reservation(456, true, "abc", 455, 0, 0, Map.of(stream, new Position(455, 7)));
             file.write(second);
             assertEquals(second, data.reservation().read());
             for (String text :

@@ -111,7 +111,7 @@ class RecoveredStateIT {
     void anArchiveAheadOfTheReservationProvesItEvenAfterTheMachineWasRestarted() throws IOException {
         restartMachine();
         assertDoubt(find(new Position(HIGH_MS, 0), "now"));
-        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, Map.of()));
+        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, 0, Map.of()));
         assertDoubt(find(new Position(HIGH_MS, 0), "now"));
     }
 
@@ -145,7 +145,7 @@ class RecoveredStateIT {
         assertFalse(found.lastIsKnown());
 
         Files.delete(root.resolve("acknowledged"));
-        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, Map.of()));
+        write(new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, 0, Map.of()));
         assertNoDoubt(find(ACKNOWLEDGED, "now"));
 
         Files.delete(root.resolve("acknowledged"));

@@ -23,7 +23,7 @@ class RecoveredStateTest {
     private static final Position LAST = new Position(HIGH_MS - 4_000, 9);
 
     private static final Reservation KILLED = Reservation.running(HIGH_MS, "then");
-    private static final Reservation STOPPED = new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, Map.of());
+    private static final Reservation STOPPED = new Reservation(HIGH_MS, true, "then", HIGH_MS, 0, 0, Map.of());
 
     private static final Map<String, Reserved> RESERVATIONS = Map.of(
             "none", new Reserved(null, 0, false),

@@ -37,6 +37,7 @@ public enum RecoveryMutant {
                 this == TAKES_A_KILL_FOR_A_STOP || right.clean(),
                 right.stop(),
                 right.lostBelowMs(),
+                right.lossMark(),
                 right.lastIsKnown(),
                 right.doubt());
     }

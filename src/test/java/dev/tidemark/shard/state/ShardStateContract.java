@@ -162,7 +162,7 @@ abstract class ShardStateContract {
         long reservedMs = shard.figures().ids().highMs();
         nextOwner();
         assertTrue(append(shard.streams().find(ORDERS)).ms() >= reservedMs);
-        assertEquals(0, shard.figures().ids().lostBelowMs(), "without a reservation, a loss is suspected");
+        assertEquals(0, shard.figures().ids().lossMark(), "without a reservation, a loss is suspected");
     }
 
     @Test
