@@ -73,6 +73,11 @@ public final class StreamRecords {
             bad = List.copyOf(bad);
         }
 
+        /** True if a folder of that name has a record that can't be understood. */
+        public boolean isUnreadable(StreamName name) {
+            return bad.stream().anyMatch(one -> Disk.directoryOf(one.folder()).endsWith(name.diskName()));
+        }
+
         /**
          * The same listing with the streams that only the live log knows: perhaps a disk isn't mounted yet. Until their folders are back,
          * their names stay taken and their live logs are left alone. They take the place of older streams of the same names.

@@ -6,13 +6,17 @@ import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The journals of a shard: hidden streams, each of which holds the state of one stream's groups. Any thread; futures complete on the caller's
  * context.
  */
 public record JournalDirectory(StreamDirectory streams) {
+    private static final Logger LOG = LoggerFactory.getLogger(JournalDirectory.class);
 
     public @Nullable KeeperStream find(StreamName stream) {
         return streams.find(stream.journal());
@@ -42,10 +46,37 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
-    /** Deletes the journal of a stream that was just deleted. Never fails: the next stream of that name ignores a journal that stays. */
+    /** Deletes the journal of a stream that was just deleted. Never fails: {@link #deleteStrays} tries again. */
     Future<Void> follow(KeeperStream deleted) {
-        KeeperStream journal = deleted.name().isJournal() ? null : find(deleted.name());
-        return journal == null ? Future.succeededFuture() : delete(journal).otherwiseEmpty();
+        return deleteOf(deleted.name()).otherwise(failure -> {
+            LOG.warn("the groups of the deleted stream {} are removed later: {}", deleted.id(), failure.getMessage());
+            streams.mayHaveStrayJournals.set(true);
+            return null;
+        });
+    }
+
+    /** Deletes the journal of a name that no stream has, in the turn of that name. */
+    Future<Void> deleteOf(StreamName stream) {
+        KeeperStream journal =
+                stream.isJournal() ? null : streams.awake.get(stream.journal().value());
+        return journal == null ? Future.succeededFuture() : delete(journal);
+    }
+
+    /**
+     * Deletes the journals that a kill or a failure has left without their streams. Costs nothing once that has succeeded.
+     *
+     * @param mayReturn true for a stream whose record can't be read. Its groups wait for a repair
+     */
+    public Future<?> deleteStrays(Predicate<StreamName> mayReturn) {
+        if (!streams.mayHaveStrayJournals.getAndSet(false)) {
+            return Future.succeededFuture();
+        }
+        List<Future<Void>> deletions = owners().stream()
+                .filter(name -> streams.find(name) == null && !mayReturn.test(name))
+                .map(name -> streams.changes.<Void>run(
+                        name, () -> streams.find(name) == null ? deleteOf(name) : Future.succeededFuture()))
+                .toList();
+        return Future.join(deletions).onFailure(failure -> streams.mayHaveStrayJournals.set(true));
     }
 
     public Future<Void> delete(KeeperStream journal) {

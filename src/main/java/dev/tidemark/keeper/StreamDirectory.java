@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -71,6 +72,9 @@ public final class StreamDirectory implements Streams {
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
     /** Latest time of a deleted stream's ids, if that is ahead of the clock. */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
+
+    /** See {@link JournalDirectory#deleteStrays}. */
+    final AtomicBoolean mayHaveStrayJournals = new AtomicBoolean(true);
 
     final Turns<StreamName> changes;
 
@@ -327,7 +331,9 @@ public final class StreamDirectory implements Streams {
         if (others != null) {
             others.creating(stream);
         }
-        return catalog.create(stream.entry)
+        return new JournalDirectory(this)
+                .deleteOf(name)
+                .compose(alone -> catalog.create(stream.entry))
                 .map(stored -> {
                     awake.put(name.value(), stream);
                     if (others != null) {

@@ -7,6 +7,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.Orphans;
 import dev.tidemark.fold.StreamStore;
+import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.livelog.process.ChildRedis;
 import dev.tidemark.livelog.process.Scrubbing;
 import dev.tidemark.livelog.redis.RedisLiveLog;
@@ -139,6 +140,14 @@ final class BackgroundWork implements Orphans.Ports {
                     .onFailure(failure ->
                             LOG.error("the removal of {} isn't finished: {}", deleted.id(), failure.getMessage()));
         }
+    }
+
+    /** Begins to delete the journals of deleted streams. */
+    void sweep(JournalDirectory journals) {
+        every(
+                SURVEY_MS,
+                "the groups of deleted streams can't be removed",
+                () -> awaited(journals.deleteStrays(found.listing()::isUnreadable)));
     }
 
     /** Begins to see to it that the next owner finds the ends of all streams. */

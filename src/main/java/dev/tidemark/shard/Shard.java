@@ -354,6 +354,7 @@ public final class Shard {
         });
         if (interim == null) {
             background.start(audits, tier, idleMs);
+            background.sweep(new JournalDirectory(streams));
             background.tend(young, prunable, disk, state.formats());
         } else {
             background.keep(retelling);

@@ -4,6 +4,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +55,46 @@ class DeletionCrashIT {
                 check(streams.get(i), deletions.get(i), "seed " + seed + ", round " + round);
             }
         }
+    }
+
+    @Test
+    void aJournalGoesWithItsStreamThoughItsOwnDeletionWasCutOff() throws IOException {
+        Api api = SERVER.api();
+        fill(List.of("cut", "anew", "kept"));
+        for (String stream : List.of("cut", "anew", "kept")) {
+            assertEquals(201, new GroupAt(api, stream, "g").put("{}").status());
+        }
+
+        deleteWithoutJournal("anew");
+        assertEquals(201, api.put("anew", "{}").status());
+        assertEquals(List.of(), journalFiles("anew"));
+
+        deleteWithoutJournal("cut");
+        SERVER.killAndRestart();
+        await().atMost(Duration.ofSeconds(60))
+                .ignoreExceptions()
+                .until(() -> journalFiles("cut").isEmpty());
+        try (PlainRedis redis = SERVER.redis()) {
+            assertEquals(List.of(), redis.texts("KEYS", "*groups*cut*"));
+        }
+        assertEquals(1, new GroupAt(SERVER.api(), "kept", "g").take(1).size());
+    }
+
+    /** Deletes a stream while the tombstone of its journal can't be written. */
+    private static void deleteWithoutJournal(String stream) throws IOException {
+        String record = journalFiles(stream).stream()
+                .filter(file -> file.endsWith("stream.json"))
+                .findAny()
+                .orElseThrow();
+        Path obstacle = Files.createDirectory(SERVER.data().resolve(record + ".tmp"));
+        assertEquals(204, SERVER.api().delete(stream).status());
+        Files.delete(obstacle);
+    }
+
+    private static List<String> journalFiles(String stream) {
+        return SERVER.files().stream()
+                .filter(file -> file.contains("groups%2f" + stream))
+                .toList();
     }
 
     private static void fill(List<String> streams) {
