@@ -253,6 +253,9 @@ final class FoldVerticle extends VerticleBase {
     private void start(StreamFold fold) {
         fold.running = true;
         fold.beginTurn(TURN_SLICES);
+        long beganNs = clock.monotonicNs();
+        long folded = fold.foldedEvents;
+        long trimmed = fold.trimmedEvents;
         Future<Position> run;
         if (stopped) {
             run = Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping"));
@@ -261,9 +264,6 @@ final class FoldVerticle extends VerticleBase {
         } else {
             run = fold.stream.open().compose(opened -> cycle.run(fold));
         }
-        long beganNs = clock.monotonicNs();
-        long folded = fold.foldedEvents;
-        long trimmed = fold.trimmedEvents;
         run.onComplete(ended -> {
             if (fold.foldedEvents > folded) {
                 figures.times.add(clock.monotonicNs() - beganNs);

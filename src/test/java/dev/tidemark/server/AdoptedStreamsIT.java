@@ -108,6 +108,9 @@ class AdoptedStreamsIT {
             assertEquals("0", producer.text("EXISTS", "tidemark:owner"));
             assertEquals("1", producer.text("DBSIZE"));
             assertEquals(200, api.fold("orders").status());
+            String metrics = api.get("/metrics").text();
+            assertTrue(metrics.contains("tidemark_folded_events_total 350"), metrics);
+            assertTrue(metrics.lines().anyMatch(line -> line.matches("tidemark_fold_seconds_count [1-9].*")), metrics);
             server.kill();
         }
         List<String> before = add("orders", 401, 900, 100);
