@@ -78,6 +78,9 @@ public final class KeeperStream implements LiveStream {
      */
     public volatile long idsFromMs;
 
+    /** Wall time at which a stripe has last put its ids behind those of the others, while these were ahead of the clock. */
+    public volatile long idsSteppedMs;
+
     /** Raised by any keeper of the stream. */
     private final AtomicReference<Position> finalEarly = new AtomicReference<>(Position.ZERO);
 

@@ -10,6 +10,7 @@ import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,6 +23,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -72,6 +75,47 @@ class WindowIT {
             page.getJsonArray("events").forEach(event -> read.add(((JsonObject) event).getValue("data")));
         } while (!page.getBoolean("complete") && read.size() <= 2);
         assertEquals(List.of(2, 1), read);
+    }
+
+    @Test
+    void afterAKillAWindowBeginsAnewAndStripesKeepTheOrderOfArrival() {
+        // Ids stay ahead of the next clock, however long the start takes.
+        try (ServerProcess killed = ServerProcess.start(folder, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "5m"))) {
+            assertEquals(
+                    201,
+                    killed.api()
+                            .put("s", "{\"stripes\":4,\"acceptance_window\":\"10m\",\"late\":\"refuse\"}")
+                            .status());
+            assertEquals(201, killed.api().append("s", List.of("0")).status());
+        }
+        try (ServerProcess server = ServerProcess.start(folder)) {
+            List<String> sent = IntStream.range(0, 12).mapToObj(String::valueOf).toList();
+            for (String payload : sent) {
+                // Each client has a connection of its own, and so may get another stripe.
+                assertEquals(201, server.api().append("s", List.of(payload)).status());
+                long answeredMs = System.currentTimeMillis();
+                Awaitility.await()
+                        .pollInterval(Duration.ofMillis(3))
+                        .until(() -> System.currentTimeMillis() > answeredMs + 2);
+            }
+            Api api = server.api();
+            assertEquals(
+                    sent,
+                    api.events("/v1/streams/s/tail?n=12").stream()
+                            .map(event -> event.getString("data"))
+                            .toList());
+
+            long nowMs = System.currentTimeMillis();
+            assertEquals(
+                    422,
+                    api.append("s", ENVELOPES, envelope(nowMs - 660_000, 1).getBytes(StandardCharsets.UTF_8))
+                            .status());
+            assertEquals(
+                    201,
+                    api.append("s", ENVELOPES, envelope(nowMs - 10_000, 1).getBytes(StandardCharsets.UTF_8))
+                            .status());
+            assertEquals(true, api.events("/v1/streams/s/tail?n=1").get(0).getBoolean("late"));
+        }
     }
 
     /** The quakes with their week squeezed into some seconds that end now. */

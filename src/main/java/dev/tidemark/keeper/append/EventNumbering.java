@@ -97,6 +97,9 @@ public final class EventNumbering {
 
     /** Gives ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't reserved yet. */
     boolean number(PendingAppend append) {
+        if (memory.window() != null && stream.stripes() > 1) {
+            memory.frontier().passOtherStripes();
+        }
         // Reading the clock again could give ids that aren't reserved.
         long nowMs = context.nowMs();
         long endMs = mint.endMs(nowMs, append.events.size());

@@ -119,6 +119,22 @@ public final class StripeFrontier {
         raise(stream.finalEarly());
     }
 
+    /**
+     * Puts the next id of a stripe with a window after the newest event of the other stripes. While ids are ahead of the clock, they would all
+     * share one millisecond, and sort by stripe.
+     */
+    public void passOtherStripes() {
+        Position last = stream.newest();
+        long wallMs = clock.wallMs();
+        if (last.ms() > wallMs && last.isAfter(context.mint.last())) {
+            boolean steps = Math.abs(wallMs - stream.idsSteppedMs) >= STEP_AHEAD_MS;
+            if (steps) {
+                stream.idsSteppedMs = wallMs;
+            }
+            context.reached(last.ms() + (steps ? 1 : 0));
+        }
+    }
+
     /** Moves the frontier of a member without a window to another member's event, as far as possible now. */
     private void reach(Position target) {
         if (!target.isAfter(frontier)) {
