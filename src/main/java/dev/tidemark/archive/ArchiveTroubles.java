@@ -39,6 +39,26 @@ public final class ArchiveTroubles {
     /** Damaged files that were put aside, by stream. They are named until somebody removes them, also after a restart. */
     private final Map<StreamId, List<String>> aside = new ConcurrentHashMap<>();
 
+    /** Warnings of streams whose newest file may soon take no more events. */
+    private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
+
+    /** Notes a warning that holds until the stream has {@link #rolled}. */
+    public void fillsUp(StreamId stream, String warning) {
+        if (filling.put(stream, warning) == null) {
+            LOG.warn("{}", warning);
+        }
+    }
+
+    /** Notes that a stream begins a new file. */
+    public void rolled(StreamId stream) {
+        filling.remove(stream);
+    }
+
+    /** A warning that names a file that fills up; empty if there is none. */
+    public String fillingWarning() {
+        return filling.values().stream().findAny().orElse("");
+    }
+
     /** Takes the names of a stream's damaged files that were put aside, as a look at its folder found them. */
     public void putAside(StreamId stream, List<String> files) {
         if (files.isEmpty()) {
@@ -125,6 +145,7 @@ public final class ArchiveTroubles {
 
     public void forget(StreamId stream) {
         forget(stream, trouble -> true);
+        filling.remove(stream);
         aside.remove(stream);
     }
 

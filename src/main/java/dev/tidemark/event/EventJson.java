@@ -79,7 +79,8 @@ public final class EventJson {
         if (generation.isAdopted()) {
             return writeAdoptedHead(generation, new Position(ms, seq), target, at);
         }
-        EventId.write(ms, seq, target, at);
+        // The entries of the shared queue are counted beyond the last id. Nobody reads their JSON.
+        EventId.write(Math.min(ms, EventId.LAST_MS), seq, target, at);
         at = put(BEFORE_CURSOR, target, at + EventId.LENGTH);
         Cursor.write(generation, ms, seq, target, at);
         at = put(BEFORE_AT, target, at + Cursor.LENGTH);

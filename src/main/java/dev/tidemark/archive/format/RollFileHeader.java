@@ -41,6 +41,9 @@ public final class RollFileHeader {
     /** Greatest number of pages. */
     private static final int PAGES_MAX = 4 << 10;
 
+    /** Number of places in a full index. The library takes no excerpt beyond them. */
+    public static final long PLACES_MAX = (long) PAGES_MAX * PLACES;
+
     private static final int PAGES_AT = 0xf0;
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
 

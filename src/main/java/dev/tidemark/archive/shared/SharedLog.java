@@ -2,6 +2,7 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.format.RollFiles;
@@ -229,8 +230,19 @@ final class SharedLog {
 
     /** Lets the next entry begin a file. Gives the highest number before that file. */
     long roll() {
-        given = entries.sliceEnd(at(given)).ms();
+        given = fileEnd(given);
         return given;
+    }
+
+    /** The last number in the file of an entry. Fails if no file can follow. */
+    private long fileEnd(long entry) {
+        Position end = entries.sliceEnd(at(entry));
+        if (end.equals(Position.MAX)) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.IO,
+                    "the shared queue has used the names of all its files; back up, and restore to a new data directory");
+        }
+        return end.ms();
     }
 
     /** Gives the first of some numbers in a row, which lie in one file. */
@@ -239,7 +251,7 @@ final class SharedLog {
         boolean full = entries.newestFileBytes() + indexBytes >= fileBytes
                 && entries.sliceEnd(at(end())).ms() > given;
         if (full || entries.sliceEnd(at(given + 1)).ms() < given + count) {
-            given = entries.sliceEnd(at(given + 1)).ms();
+            given = fileEnd(given + 1);
         }
         given += count;
         return given - count + 1;

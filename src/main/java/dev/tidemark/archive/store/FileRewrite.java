@@ -99,7 +99,7 @@ final class FileRewrite {
         return isUseful;
     }
 
-    private static int spacingOf(Path file) throws IOException {
+    static int spacingOf(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return new RollFileHeader(channel).spacing();
         }

@@ -8,6 +8,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.OpenQueue;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;
@@ -164,6 +165,10 @@ public final class OpenFiles {
                 current.release();
             }
         }
+    }
+
+    StreamId stream() {
+        return owner.id();
     }
 
     String name(int cycle) {

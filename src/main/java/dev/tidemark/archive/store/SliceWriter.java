@@ -205,6 +205,11 @@ final class SliceWriter {
             throw DiskReserve.refusal(reserveBytes, folder.toString());
         }
         boolean rolls = cycle != appended.cycle;
+        if (rolls) {
+            archive.troubles().rolled(files.stream());
+        } else {
+            checkIndex(cycle, appended.count + excerpts + 1);
+        }
         if (rolls || unforced + excerpts > Recovery.UNFORCED_MAX) {
             force();
         }
@@ -232,6 +237,23 @@ final class SliceWriter {
                 writeWaypoint(into);
             }
             unforced += excerpts;
+        }
+    }
+
+    /** Warns when a file's index is half full. Refuses in time, because a write that fails has the whole file written anew. */
+    private void checkIndex(int cycle, long excerpts) throws IOException {
+        if (excerpts < RollFileHeader.PLACES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
+            return;
+        }
+        long excerptsMax = RollFileHeader.PLACES_MAX * FileRewrite.spacingOf(folder.file(cycle));
+        if (excerpts >= excerptsMax / 2) {
+            String warning = "the file " + files.name(cycle) + " of "
+                    + files.stream().name() + " has " + appended.count + " blocks or single events, and folds stop at "
+                    + excerptsMax + "; write to a new stream with roll: hourly";
+            archive.troubles().fillsUp(files.stream(), warning);
+            if (excerpts > excerptsMax) {
+                throw refused(warning);
+            }
         }
     }
 

@@ -95,9 +95,10 @@ public final class HealthChecks implements Health {
     private Check disk() {
         DiskWatch.State disk = shard.disk().state();
         String aside = shard.archive().troubles().asideWarning();
-        return aside.isEmpty() || disk.status() == Status.FAILING
+        String filling = shard.archive().troubles().fillingWarning();
+        return (aside.isEmpty() && filling.isEmpty()) || disk.status() == Status.FAILING
                 ? check("disk", disk.status(), disk.detail())
-                : warned("disk", List.of(disk.detail(), aside));
+                : warned("disk", List.of(disk.detail(), aside, filling));
     }
 
     private Check redis() {
