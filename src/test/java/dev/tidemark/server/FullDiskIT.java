@@ -16,12 +16,14 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Deletion, expiry and retention work on a full disk, and appends then resume by themselves. */
+@Tag("failure-7")
 class FullDiskIT {
     private static final int DISK_MIB = Integer.getInteger("tidemark.disk", 150);
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
