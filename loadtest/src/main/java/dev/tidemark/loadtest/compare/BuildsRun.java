@@ -23,6 +23,7 @@ final class BuildsRun {
     private static final int CONNECTIONS = 16;
     private static final int TAILED_EVENTS = 2_000;
 
+    private static final int BACKLOG = 200_000;
     private static final String STREAM = "/v1/streams/builds";
 
     /** The jobs that the servers are given. */
@@ -30,6 +31,7 @@ final class BuildsRun {
         APPEND("append", Job.APPEND_SINGLE, 0),
         TAIL("tail of 10", Job.TAIL, 10),
         LONG_TAIL("tail of 100", Job.TAIL, 100),
+        TAKES("an event in takes of 100", Job.TAIL, 100),
         DELIVERY("delivery to 100 subscribers", Job.SUBSCRIBE, 100),
         FAN_OUT("fan-out to 1,000 subscribers", Job.FAN_OUT, 1_000),
         BATCHES("an event in batches of 500", Job.APPEND_BATCHES, 0);
@@ -39,7 +41,7 @@ final class BuildsRun {
         /** Chooses it in the options. */
         private final Job job;
 
-        /** Events of a tail, or subscribers. */
+        /** Events of a tail or take, or subscribers. */
         private final int count;
 
         Work(String title, Job job, int count) {
@@ -91,7 +93,7 @@ final class BuildsRun {
                     continue;
                 }
                 // Tails share their code, and so do deliveries.
-                int warmUp = compiled.add(work == Work.FAN_OUT ? Job.SUBSCRIBE : work.job)
+                int warmUp = compiled.add(work == Work.FAN_OUT ? Job.SUBSCRIBE : work.job) || work == Work.TAKES
                         ? options.jitSeconds()
                         : options.times().warmUpSeconds();
                 for (Tidemark server : servers.values()) {
@@ -121,12 +123,17 @@ final class BuildsRun {
     private void fill(Tidemark server) throws IOException, InterruptedException {
         server.putStream("builds", Destination.SETTINGS);
         ArchiveRun.append(server, "builds", events, TAILED_EVENTS, 1);
+        server.putStream("backlog", Destination.SETTINGS);
+        ArchiveRun.append(server, "backlog", events, BACKLOG, 1);
+        server.fold("backlog");
     }
 
     private Turn turn(Tidemark server, Work work, int seconds) throws IOException, InterruptedException {
-        Turn turn = work == Work.DELIVERY || work == Work.FAN_OUT
-                ? deliveries(server, work.count, seconds)
-                : requests(server, work, seconds);
+        Turn turn = switch (work) {
+            case DELIVERY, FAN_OUT -> deliveries(server, work.count, seconds);
+            case TAKES -> takes(server, work.count, seconds);
+            default -> requests(server, work, seconds);
+        };
         // What a turn has appended isn't left to be folded in the turn of another server.
         server.fold("builds");
         System.out.printf(
@@ -154,6 +161,26 @@ final class BuildsRun {
                 1e6 / outcome.perSecond(),
                 outcome.latenciesNs().getValueAtPercentile(50) / 1e6,
                 outcome.latenciesNs().getValueAtPercentile(99) / 1e6);
+    }
+
+    /** One group after the other works through the backlog. Each take acknowledges the one before. */
+    private static Turn takes(Tidemark server, int batch, int seconds) throws IOException, InterruptedException {
+        HttpGroup group = new HttpGroup(server.port(), "backlog", "builds");
+        long taken = 0;
+        double spent = 0;
+        double cpuSeconds = 0;
+        while (spent < seconds - 0.1) {
+            group.create();
+            double cpuBefore = server.cpuSeconds();
+            Consumer.Consumed consumed =
+                    Consumer.together(group.consumers(batch, true), BACKLOG, batch, seconds - spent);
+            cpuSeconds += server.cpuSeconds() - cpuBefore;
+            taken += consumed.events();
+            spent += consumed.seconds();
+            group.check(consumed.events());
+            group.delete();
+        }
+        return new Turn(cpuSeconds * 1e6 / taken, spent * 1e6 / taken, 0, 0);
     }
 
     private Turn deliveries(Tidemark server, int subscribers, int seconds) throws IOException, InterruptedException {
