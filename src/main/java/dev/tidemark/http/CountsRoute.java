@@ -25,13 +25,16 @@ final class CountsRoute {
         Long toMs = parameters.timeMs("to");
         int most = (int) parameters.number("buckets", TimeCount.BUCKETS_DEFAULT, 1, TimeCount.BUCKETS_MAX);
         exchange.on(
-                TimeCount.of(
-                        backend.of(name, parameters).reads(),
-                        name,
-                        Searcher.whileUnanswered(exchange),
-                        fromMs,
-                        toMs,
-                        most),
+                exchange.page(
+                        exchange.pieceBytes(),
+                        1,
+                        () -> TimeCount.of(
+                                backend.of(name, parameters).reads(),
+                                name,
+                                Searcher.whileUnanswered(exchange),
+                                fromMs,
+                                toMs,
+                                most)),
                 buckets -> exchange.json(200, json(name, buckets)));
     }
 

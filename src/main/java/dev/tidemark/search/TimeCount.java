@@ -98,7 +98,7 @@ public final class TimeCount {
     private Future<Void> lookBefore() {
         Position start = Position.before(buckets.fromMs());
         return reads.scan(name, new PositionRange(Position.ZERO, start, Long.MAX_VALUE, false))
-                .compose(scan -> new Reading(scan, 1, 1).read())
+                .compose(scan -> new Reading(1, 1).read(scan))
                 .map(before -> {
                     if (!before.events.isEmpty()
                             || before.gaps.stream().anyMatch(gap -> gap.reason() != Gap.Reason.EXPIRED)) {
@@ -113,7 +113,7 @@ public final class TimeCount {
         Position start = Position.before(buckets.fromMs());
         PositionRange all = new PositionRange(start, Position.before(buckets.toMs()), Long.MAX_VALUE, true);
         return reads.scan(name, all)
-                .compose(scan -> new Reading(scan, 1, 1).read())
+                .compose(scan -> new Reading(1, 1).read(scan))
                 .compose(newest -> {
                     Position end = newest.events.isEmpty() ? start : newest.highest;
                     return countAfter(end, newest.events.isEmpty()).compose(v -> walk(start, end));
@@ -137,7 +137,7 @@ public final class TimeCount {
                 View.LIVE,
                 true);
         return reads.scan(name, request)
-                .compose(scan -> new Reading(scan, PROVISIONAL_EVENTS_MAX, PROVISIONAL_BYTES_MAX).read())
+                .compose(scan -> new Reading(PROVISIONAL_EVENTS_MAX, PROVISIONAL_BYTES_MAX).read(scan))
                 .map(rest -> {
                     tally(rest);
                     if (!rest.covered || rest.away) {
@@ -185,10 +185,10 @@ public final class TimeCount {
     /** Counts the first or the last events of a range. */
     private Future<Reading> probe(Position after, Position through, boolean descending) {
         return reads.scan(name, new PositionRange(after, through, Long.MAX_VALUE, descending))
-                .compose(scan -> new Reading(scan, PROBE_EVENTS, Search.TURN_BYTES).read())
+                .compose(scan -> new Reading(PROBE_EVENTS, Search.TURN_BYTES).read(scan))
                 .map(probe -> {
-                    tally(probe);
                     unread.sample(probe.events);
+                    tally(probe);
                     if (probe.away) {
                         buckets.lack(after, through);
                     }
@@ -196,12 +196,14 @@ public final class TimeCount {
                 });
     }
 
+    /** Counts the events and lets go of them, because the steps of a count keep their readings until its end. */
     private void tally(Reading reading) {
         for (Slice slice : reading.events) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 buckets.count(slice.chunk().ms(i));
             }
         }
+        reading.events.clear();
         reading.gaps.stream()
                 .filter(gap -> gap.reason() != Gap.Reason.EXPIRED)
                 .forEach(gap -> buckets.lack(gap.from(), gap.to()));
@@ -218,12 +220,11 @@ public final class TimeCount {
         /** True if a part of the range couldn't be read. */
         boolean away;
 
-        private final Reads.Scan scan;
         private int eventsLeft;
         private long bytesLeft;
 
-        Reading(Reads.Scan scan, int eventsMax, long bytesMax) {
-            this.scan = scan;
+        Reading(int eventsMax, long bytesMax) {
+
             eventsLeft = eventsMax;
             bytesLeft = bytesMax;
         }
@@ -233,7 +234,7 @@ public final class TimeCount {
             return covered || away;
         }
 
-        Future<Reading> read() {
+        Future<Reading> read(Reads.Scan scan) {
             Promise<Void> turn = Promise.promise();
             client.later(turn::complete);
             return turn.future()
@@ -243,7 +244,9 @@ public final class TimeCount {
                             : Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the client has left")))
                     .compose(page -> {
                         take(page);
-                        return page.end() || eventsLeft <= 0 || bytesLeft <= 0 ? Future.succeededFuture(this) : read();
+                        return page.end() || eventsLeft <= 0 || bytesLeft <= 0
+                                ? Future.succeededFuture(this)
+                                : read(scan);
                     });
         }
 

@@ -10,6 +10,7 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -86,6 +87,10 @@ final class SpreadRange implements Reads.Scan {
                 Position.min(bounds.through(), spread.windowed() && request.view() == View.SEALED ? frontier : newest);
         Position through = spread.windowed() ? wanted : Position.min(wanted, frontier);
         boolean whole = through.equals(wanted) && (isNewest || !bounds.through().isAfter(frontier));
+        if (!whole && stream.ports.memory().waiting() > 0) {
+            // The members are probably only busy, so a later read will be whole.
+            throw stream.ports.memory().refusal(MemoryUse.READS);
+        }
         Cursor after = bounds.fromEarliest() ? new Cursor(spread.generation(), standing.expired()) : bounds.after();
         if (request.descending()) {
             return new FallingRange(stream, after.position(), through, frontier, request, whole);
