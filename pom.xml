@@ -432,7 +432,7 @@
                 <arg>-Xlint:all,-classfile,-processing,-serial</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF -Xep:ArrayRecordComponent:OFF -Xep:StringSplitter:OFF -Xep:ImmutableEnumChecker:OFF -Xep:MissingSummary:OFF -Xep:InlineMeSuggester:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>

@@ -28,7 +28,9 @@ import java.util.concurrent.TimeUnit;
  * before. The first one of a process loads and compiles so much that it takes seconds, and no client should have to wait for that.
  */
 final class ShardWarmUp {
-    private static final int TIMES = 6;
+    /** Two times load all classes, and the others are for the compiler. Tests that measure no pause start many nodes, and ask for two. */
+    private static final int TIMES = Math.max(1, Integer.getInteger("tidemark.warmUps", 6));
+
     private static final StreamName NAME = new StreamName("rehearsal");
     private static final String STREAM = "/v1/streams/" + NAME.value();
     private static final String EVENTS = "{\"a\":1}\n".repeat(300);

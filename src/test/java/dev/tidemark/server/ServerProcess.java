@@ -91,6 +91,7 @@ public final class ServerProcess implements AutoCloseable {
         command.add(java());
         command.addAll(SharedClasses.use());
         command.add("-Xmx512m");
+        command.addAll(TestJvms.SHORT_WARM_UP);
         command.add(TestJvms.FIRST_COMPILER);
         command.add("-jar");
         command.add(jar());
@@ -107,6 +108,7 @@ public final class ServerProcess implements AutoCloseable {
         if (jar.equals(jar())) {
             command.addAll(SharedClasses.use());
         }
+        command.addAll(TestJvms.SHORT_WARM_UP);
         command.addAll(List.of("-jar", jar));
         command.addAll(List.of(words));
         command.addAll(List.of("--data", data.toString()));

@@ -6,12 +6,17 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The build runs test classes in several JVMs side by side. This keeps them out of each other's ports and files. */
 public final class TestJvms {
     /** A flag for JVMs that tests start: they end before the work of the second compiler pays. */
     public static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1";
+
+    /** Flags that shorten the start of a node, except in long runs, whose pauses are figures. */
+    static final List<String> SHORT_WARM_UP =
+            System.getProperty("tidemark.rounds") == null ? List.of("-Dtidemark.warmUps=2") : List.of();
 
     private static final int PORTS = 2_000;
     /** Each JVM has its own ports, below those that the system gives to connections. So a server can be restarted on its port. */
