@@ -14,6 +14,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +53,24 @@ final class ManagedRedisIT {
             redis.ask("DEL", "tidemark:owner");
             String refused = failure(url);
             assertTrue(refused.contains("needs: EVAL, RENAME, XSETID;"), refused);
+        }
+    }
+
+    @Test
+    void largeHashesAreReadInPagesOrWholeWithoutThatRight() {
+        try (RedisProcess redis = RedisProcess.start();
+                RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+            await(real.log().open(false));
+            redis.ask("EVAL", "for i = 1, 5000 do redis.call('HSET', KEYS[1], i, -i) end", "1", "tidemark:ends");
+            Map<String, String> ends =
+                    IntStream.rangeClosed(1, 5_000).boxed().collect(Collectors.toMap(i -> "" + i, i -> "-" + i));
+            redis.ask("CONFIG", "RESETSTAT");
+            assertEquals(ends, await(real.log().ends().all()));
+            String calls = redis.ask("INFO", "commandstats").toString();
+            assertTrue(!calls.contains("hgetall") && !calls.contains("hscan:calls=1,"), calls);
+
+            assertEquals(List.of("OK"), redis.ask("ACL", "SETUSER", "default", "-hscan"));
+            assertEquals(ends, await(real.log().ends().all()));
         }
     }
 

@@ -328,7 +328,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     }
 
     Future<Map<String, String>> fields(String hash) {
-        return send(Request.cmd(Command.HGETALL).arg(hash)).map(RedisLiveLog::pairs);
+        return use(shared -> HashScan.read(shared.link, hash));
     }
 
     /** Reads names and values, which come in turn. Don't look them up by name: the client searches the whole answer for each one. */
