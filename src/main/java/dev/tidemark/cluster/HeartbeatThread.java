@@ -63,6 +63,16 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
+            public Future<Void> stopLast(int shard, long spentMs) {
+                return call(() -> host.stopLast(shard, spentMs));
+            }
+
+            @Override
+            public boolean isFetching(int shard) {
+                return host.isFetching(shard);
+            }
+
+            @Override
             public long progress(int shard) {
                 return host.progress(shard);
             }

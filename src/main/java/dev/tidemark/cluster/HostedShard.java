@@ -10,6 +10,7 @@ import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.TakeOver;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,17 @@ public final class HostedShard {
         }
         return (inOrder ? shard.retelling.beforeHandOver() : Future.succeededFuture())
                 .transform(told -> shard.handOver().leave(inOrder));
+    }
+
+    /** Takes the place of {@link #leave} if no other node takes the streams, and stops the shard too. */
+    Future<Void> leaveLast(long timeoutMs) {
+        Promise<Void> left = Promise.promise();
+        // As the first step of the stop, when lifetimes and other work of the shard change nothing any more.
+        steps.undoBy(() -> shard().lastOwner()
+                .save(timeoutMs)
+                .transform(saved -> leave(true))
+                .onComplete(left));
+        return stop().compose(stopped -> left.future());
     }
 
     /** True from the beginning of {@link #stop} on. Any thread. */

@@ -225,10 +225,19 @@ final class HostedShards {
      * @param next done after that, while the shard still counts as one that stops
      */
     void stop(int shard, boolean inOrder, Supplier<Future<Void>> next) {
+        stop(shard, () -> host.stop(shard, inOrder), next);
+    }
+
+    /** See {@link ShardHost#stopLast}. */
+    void stopLast(int shard, long spentMs) {
+        stop(shard, () -> host.stopLast(shard, spentMs), Future::succeededFuture);
+    }
+
+    private void stop(int shard, Supplier<Future<Void>> stop, Supplier<Future<Void>> next) {
         enter(shard, serving().getOrDefault(shard, 0L), Stage.STOPPING);
         // Requests must go elsewhere before the server refuses them.
         onStop.run();
-        host.stop(shard, inOrder)
+        stop.get()
                 .onFailure(error -> LOG.warn("shard {} didn't stop in order", shard, error))
                 .transform(stopped -> next.get())
                 .onComplete(done -> loop.post(() -> {

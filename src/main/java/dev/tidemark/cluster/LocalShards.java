@@ -9,6 +9,7 @@ import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.InterimParts;
+import dev.tidemark.shard.LastOwner;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.spread.LocalMembers;
@@ -47,6 +48,8 @@ public final class LocalShards implements ShardHost {
     private static final long PREPARED_MS = 60_000;
 
     private static final long FETCH_AGAIN_MS = 1_000;
+    /** Time for the last folds and uploads if earlier steps have used up {@code shutdown_timeout}. */
+    private static final long LAST_FOLD_MS_MIN = 1_000;
 
     /** The things that the process decides for its shards. */
     public interface Settings {
@@ -54,6 +57,8 @@ public final class LocalShards implements ShardHost {
 
         /** The checks and metrics of a shard that has started. */
         Health health(HostedShard started);
+
+        long shutdownTimeoutMs();
     }
 
     private final Vertx vertx;
@@ -294,7 +299,9 @@ public final class LocalShards implements ShardHost {
         long beganNs = clock.monotonicNs();
         Deployed shard = of(number, epoch);
         shard.started = true;
-        return shard.prepared
+        // A successor was prepared in the deployment of the interim server, which is about to end.
+        return CallerContext.of(vertx)
+                .here(shard.prepared)
                 .transform(ended -> vertx.deployVerticle(shard))
                 .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
@@ -364,14 +371,39 @@ public final class LocalShards implements ShardHost {
     }
 
     @Override
+    public boolean isFetching(int number) {
+        InterimParts interim = server(number).shard().interim;
+        return interim != null && !interim.isTierFailing();
+    }
+
+    @Override
     public Future<Void> stop(int number, boolean inOrder) {
+        return stop(number, inOrder, server -> server.leave(inOrder));
+    }
+
+    @Override
+    public Future<Void> stopLast(int number, long spentMs) {
+        LastOwner last = server(number).shard().lastOwner();
+        long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
+        return stop(number, true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
+            if (last.hasLeftMark()) {
+                LOG.info("shard {} has stopped clean: its next start needs only the tier", number);
+            } else {
+                LOG.warn(
+                        "shard {} still needs this Redis: a start without it may lose events, and announces a gap",
+                        number);
+            }
+        });
+    }
+
+    private Future<Void> stop(int number, boolean inOrder, Function<HostedShard, Future<Void>> leave) {
         served.remove(number);
         ServedShard calls = called.remove(number);
         if (calls != null) {
             calls.leave();
         }
         Deployed shard = Objects.requireNonNull(shards.remove(number));
-        Future<Void> released = shard.call(server -> server.leave(inOrder));
+        Future<Void> released = shard.call(leave);
         Future<Void> stopped = released.transform(ended -> shard.call(HostedShard::stop));
         // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
         boolean handedOver = inOrder && shard.flushed;

@@ -127,11 +127,28 @@ public final class Node implements ShardMap {
      */
     public Future<Void> leave() {
         loop.post(() -> {
-            leaving = true;
             leavingSinceMs = nowMs();
-            changed();
+            leaveUnlessArriving();
         });
         return left.future();
+    }
+
+    /** The last node first lets the shards arrive that it has just got. Only a server with its archives can leave all events in the tier. */
+    private void leaveUnlessArriving() {
+        boolean arriving = !hosted.isCalm()
+                || !taking.isEmpty()
+                || hosted.serving().keySet().stream().anyMatch(host::isFetching);
+        if (arriving && isLast() && !hosted.failedLately() && nowMs() - leavingSinceMs < LEAVING_MS) {
+            loop.schedule(BEAT_MS_MOVING, this::leaveUnlessArriving);
+        } else {
+            leaving = true;
+            changed();
+        }
+    }
+
+    /** True if no other node accepts shards. */
+    private boolean isLast() {
+        return owners.placement().without(id).least() == null;
     }
 
     /** Ends the heartbeats. */
@@ -262,7 +279,10 @@ public final class Node implements ShardMap {
         owners.look();
         doubts.look();
         stopLost();
-        if (leaving) {
+        if (leaving && isLast() && !hosted.isEmpty()) {
+            // A shard that comes this late is started only for its clean stop.
+            startGiven();
+        } else if (leaving) {
             passOnGiven();
         } else {
             startGiven();
@@ -417,13 +437,14 @@ public final class Node implements ShardMap {
 
     /** Stops a shard's server in order, and gives the shard to another node, if there is one. */
     private void handOver(int shard, @Nullable String target) {
+        if (target == null) {
+            hosted.stopLast(shard, nowMs() - leavingSinceMs);
+            return;
+        }
         long epoch = owners.of(shard).epoch();
-
         hosted.stop(shard, true, () -> {
-            LOG.info("shard {} goes to {}", shard, target == null ? "nobody" : target);
-            return target == null
-                    ? Future.succeededFuture()
-                    : give(shard, epoch, target).mapEmpty();
+            LOG.info("shard {} goes to {}", shard, target);
+            return give(shard, epoch, target).mapEmpty();
         });
     }
 

@@ -34,4 +34,18 @@ public interface ShardHost {
 
     /** Stops the server. In order: open appends are answered first. Otherwise another node has it already, and nothing is saved. */
     Future<Void> stop(int shard, boolean inOrder);
+
+    /**
+     * Stops the server of a shard that no other node takes: in order, and with all events in the tier if that is possible.
+     *
+     * @param spentMs the part of {@code shutdown_timeout} that is over
+     */
+    default Future<Void> stopLast(int shard, long spentMs) {
+        return stop(shard, true);
+    }
+
+    /** True if a served shard has an interim server, and the tier hasn't failed to give the archives for the next one. */
+    default boolean isFetching(int shard) {
+        return false;
+    }
 }

@@ -86,6 +86,13 @@ final class Journal {
         awaited = newest;
         bytesSince = found.bytesSince();
         prune();
+        if (newest != null) {
+            log.hold(newest.first).onSuccess(held -> {
+                if (!held) {
+                    snapshot();
+                }
+            });
+        }
     }
 
     /** Stores a change that the state has already. */
@@ -209,6 +216,7 @@ final class Journal {
         if (part.isLast()) {
             newest = new Snapshot(partsFrom, end, part, partsBytes);
             awaited = awaited == null ? newest : awaited;
+            var unused = log.hold(partsFrom);
             bytesSince = 0;
         }
     }

@@ -25,6 +25,11 @@ public interface JournalLog {
     /** The position up to which both archive and tier have the records. */
     Position kept();
 
+    /** Names the first record of the newest snapshot. False if the next owner may be unable to read that, so that a new one is due. */
+    default Future<Boolean> hold(Position first) {
+        return Future.succeededFuture(true);
+    }
+
     /** Lets the records up to a position go. */
     void prune(Position through);
 

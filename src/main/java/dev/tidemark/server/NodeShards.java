@@ -40,4 +40,9 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock) impleme
         return new HealthChecks(
                 started.shard().figures(), configuration, scrape -> {}, List::of, clock, started::isStopping);
     }
+
+    @Override
+    public long shutdownTimeoutMs() {
+        return configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT);
+    }
 }

@@ -44,6 +44,10 @@ public final class InterimParts implements Folds, Workers {
         }
     }
 
+    public boolean isTierFailing() {
+        return !trouble.isEmpty();
+    }
+
     /** For health. */
     String warning() {
         return "the archives are being fetched after a take-over"

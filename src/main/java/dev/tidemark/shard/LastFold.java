@@ -117,6 +117,19 @@ final class LastFold {
                         : tier.leaveMark(found.data().reservation()));
     }
 
+    /** True if {@link #run} has ended so well that {@link #writeDown} may leave a mark in the tier. */
+    boolean mayLeaveMark() {
+        return allFolded && tier != null && tier.hasCopied();
+    }
+
+    void leaveNoMark() {
+        allFolded = false;
+    }
+
+    boolean hasLeftMark() {
+        return tier != null && tier.hasLeftMark();
+    }
+
     /** True if the archive accounts for every event that is known to be acknowledged. Events in an acceptance window are only in Redis. */
     boolean hasAllAcknowledged(LiveStream stream) {
         return hasAll(stream, store.archive(stream.id()).count(), ids.ids.acknowledged());

@@ -42,6 +42,7 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.interim.EndNotes;
 import dev.tidemark.shard.interim.Interim;
+import dev.tidemark.shard.interim.JournalHolds;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.Succession;
 import dev.tidemark.spread.ArchiveCalls;
@@ -113,6 +114,7 @@ public final class Shard {
     /** Null unless this owner serves from Redis alone. It has no tier then. */
     public final @Nullable InterimParts interim;
 
+    private final JournalHolds holds;
     private final SafeMark trimmable;
     final MemoryPressure pressure;
     final FoldWorkers fold;
@@ -187,6 +189,7 @@ public final class Shard {
 
         TierSync.Options ofTier = options.tier();
         TierRules rules = TierRules.NONE;
+        holds = new JournalHolds(liveLog);
         if (ofTier == null || interim != null) {
             tier = null;
             ends = null;
@@ -197,7 +200,7 @@ public final class Shard {
                     ? null
                     : new EndNotes(liveLog.ends(), state.epoch(), new EndPorts(this, tier), callers);
             rules = new TierRules(
-                    ends == null ? tier.trimmable() : ends::trimmable,
+                    ends == null ? tier.trimmable() : holds.limit(ends::trimmable),
                     tier.prunable(),
                     tier.leavable(),
                     ofTier.localMaxAgeMs());
@@ -248,6 +251,7 @@ public final class Shard {
                 reads,
                 archiving::archived,
                 archiving::kept,
+                ends == null ? (journal, first) -> Future.succeededFuture(true) : holds::hold,
                 new VertxLoops(vertx),
                 callers));
         groups = groups(memory, callers);
@@ -394,6 +398,11 @@ public final class Shard {
         return new HandOver(new HandOverParts(vertx, state.found(), streams.view(), keepers, fold, tier, ids));
     }
 
+    /** The steps for the stop of a cluster's shard that no other node takes. */
+    public LastOwner lastOwner() {
+        return new LastOwner(this);
+    }
+
     /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
     public boolean isFenced() {
         TierOwner owner = state.found().tierOwner();
@@ -465,6 +474,7 @@ public final class Shard {
     private void removed(StreamId stream, int stripes) {
         leftRedis();
         ids.removed(stream, stripes);
+        holds.forget(stream);
         state.removed(stream, stripes, tier);
     }
 

@@ -111,8 +111,9 @@ final class ShardIds {
 
     /** Writes down that the shard stopped in order, with everything folded. Blocks. */
     void writeStop(Collection<KeeperStream> streams) {
-        file.write(before.stopped(
-                ids, ids.stop(streams), state.found().live().facts().runId()));
+        // A cluster's shard may go on at a machine whose clock is behind.
+        IdReservation.Stop stop = state.epoch() == 0 ? ids.stop(streams) : ids.handOver(streams);
+        file.write(before.stopped(ids, stop, state.found().live().facts().runId()));
     }
 
     /** Tells the next owner, through Redis, where ids and frontiers stand. */

@@ -28,6 +28,7 @@ final class ShardJournals implements GroupStore {
     /**
      * @param archive completes when a stream's events up to a position would outlive a loss of Redis
      * @param kept the position up to which both archive and tier have a stream
+     * @param hold see {@link JournalLog#hold}
      */
     record Ports(
             JournalDirectory directory,
@@ -35,6 +36,7 @@ final class ShardJournals implements GroupStore {
             Reads reads,
             BiFunction<LiveStream, Position, Future<Void>> archive,
             Function<LiveStream, Position> kept,
+            BiFunction<LiveStream, Position, Future<Boolean>> hold,
             EventLoop.Current loops,
             CallerContext callers) {}
 
@@ -110,6 +112,11 @@ final class ShardJournals implements GroupStore {
         @Override
         public Position kept() {
             return ports.kept.apply(journal);
+        }
+
+        @Override
+        public Future<Boolean> hold(Position first) {
+            return ports.hold.apply(journal, first);
         }
 
         @Override

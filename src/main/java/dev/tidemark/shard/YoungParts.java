@@ -240,8 +240,7 @@ final class YoungParts implements IdleStreams.Keys {
         ArchiveReader entries = queue.entries();
         return entries == null || queueId == null || !queue.isAdmitted()
                 ? Optional.empty()
-                : Optional.of(new TierUpload.Source(
-                        queueId, QUEUE, () -> entries, 0, queue.cut(), queue.awaited(found.tierOwner() == null)));
+                : Optional.of(new TierUpload.Source(queueId, QUEUE, () -> entries, 0, queue.cut(), queue.awaited()));
     }
 
     /** See {@link TierSync.Ports#withYoung}. */

@@ -481,13 +481,11 @@ public final class SharedQueue implements YoungStreams {
     }
 
     /**
-     * The entries up to here should reach the tier at once, because a compaction waits for that.
-     *
-     * @param recordsToo true if only the tier can tell another machine which streams there are
+     * The entries up to here should reach the tier at once, because a compaction waits for that, or because they tell which streams
+     * there are.
      */
-    public Position awaited(boolean recordsToo) {
-        return SharedLog.at(
-                Math.max(upkeep == null ? 0 : upkeep.compactedThrough, recordsToo ? rows.recordedThrough : 0));
+    public Position awaited() {
+        return SharedLog.at(Math.max(upkeep == null ? 0 : upkeep.compactedThrough, rows.recordedThrough));
     }
 
     /** Finds out whether files were lost. Blocks. */

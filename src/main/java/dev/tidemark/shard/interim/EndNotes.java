@@ -223,6 +223,11 @@ public final class EndNotes {
                                 .iterator())));
     }
 
+    /** See {@link Voucher#withdraw}. */
+    public Future<Void> withdraw() {
+        return voucher.withdraw();
+    }
+
     /** A Redis that came back older names deleted streams again. Only the tier could tell the next owner. */
     private Future<Void> checkRegistry() {
         return strangers()

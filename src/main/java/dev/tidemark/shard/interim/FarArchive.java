@@ -11,13 +11,19 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.StreamEnd;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An archive of which only the end is here. A read that may need any of its events fails, because an error is not data.
  *
  * @param copied S
+ * @param held answers the falling reads of a journal; null for other streams
  */
-record FarArchive(StreamId stream, Position copied, StreamEnd end) implements ArchiveReader {
+record FarArchive(
+        StreamId stream,
+        Position copied,
+        StreamEnd end,
+        @Nullable HeldJournal held) implements ArchiveReader {
 
     @Override
     public Position watermark() {
@@ -74,6 +80,10 @@ record FarArchive(StreamId stream, Position copied, StreamEnd end) implements Ar
 
     @Override
     public boolean isFar(Position before, Position from) {
+        return held == null && mayHaveAny(before, from);
+    }
+
+    private boolean mayHaveAny(Position before, Position from) {
         return !watermark().equals(Position.ZERO)
                 && !from.isAfter(watermark())
                 && (before.isAfter(earliest()) || !removed().isEmpty() || count().lost() > 0);
@@ -86,7 +96,9 @@ record FarArchive(StreamId stream, Position copied, StreamEnd end) implements Ar
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
-        return page(isFar(before, from));
+        return held != null && mayHaveAny(before, from)
+                ? held.readReverse(before, from, eventsMax, bytesMax)
+                : page(isFar(before, from));
     }
 
     private ArchivePage page(boolean isFar) {

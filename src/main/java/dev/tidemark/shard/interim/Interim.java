@@ -61,7 +61,11 @@ public final class Interim implements ArchivedState, RecordStore {
     /** The archive for readers. */
     public ArchiveReader archive(LiveStream stream) {
         EndText found = table.of(stream.id());
-        return new FarArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end(stream, found));
+        StreamEnd end = end(stream, found);
+        HeldJournal held = stream.name().isJournal()
+                ? new HeldJournal(reader, stream.stripe(0), end.count().watermark())
+                : null;
+        return new FarArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end, held);
     }
 
     private static StreamEnd end(LiveStream stream, @Nullable EndText found) {
@@ -85,7 +89,9 @@ public final class Interim implements ArchivedState, RecordStore {
                 .compose(above -> hidesLoss.result()
                                 || archived.once().isAfter(archived.watermark())
                                 || (!above.events().isEmpty()
-                                        && !follows(archived, above.events().get(0)))
+                                        && !follows(
+                                                archived.lastOrdinal(),
+                                                above.events().get(0)))
                         ? Future.failedFuture(needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
                         : Future.succeededFuture(archived));
     }
@@ -101,8 +107,9 @@ public final class Interim implements ArchivedState, RecordStore {
                 || (!Mint.isFence(key.lastGenerated()) && key.lastGenerated().isAfter(held));
     }
 
-    private static boolean follows(Archived archived, Event next) {
-        OrdinalSet known = OrdinalSet.through(archived.lastOrdinal());
+    /** True if no event is missing between an ordinal and a later event. */
+    static boolean follows(long ordinal, Event next) {
+        OrdinalSet known = OrdinalSet.through(ordinal);
         known.addAll(next.voided());
         return known.through() + 1 >= next.ordinal();
     }

@@ -15,11 +15,15 @@ public final class Voucher {
     /** The version of {@link EndText}. */
     static final int LAYOUT = 1;
 
+    private static final String WITHDRAWN = "withdrawn";
+
     private final StoredEnds table;
     private final long epoch;
 
     /** Number of renewals that Redis has confirmed. A voucher with fewer comes from a copy of Redis's keys. */
     private long renewals;
+
+    private volatile boolean withdrawn;
 
     public Voucher(StoredEnds table, long epoch) {
         this.table = table;
@@ -72,8 +76,18 @@ public final class Voucher {
                                             .compose(agrees -> table.clear(begun))
                                             .compose(empty -> writeAll.get())
                                             .map(begun);
-                            return present.compose(text -> table.replaceVoucher(text, head + (renewals + 1)))
+                            return present.compose(text ->
+                                            table.replaceVoucher(text, withdrawn ? WITHDRAWN : head + (renewals + 1)))
                                     .onSuccess(renewed -> renewals++);
                         }));
+    }
+
+    /** Ends our voucher for good, so that the next owner is no interim one. Looks again, because a renewal may come in between. */
+    Future<Void> withdraw() {
+        withdrawn = true;
+        return table.voucher()
+                .compose(found -> found.isEmpty() || found.equals(WITHDRAWN)
+                        ? Future.succeededFuture()
+                        : table.replaceVoucher(found, WITHDRAWN).compose(tried -> withdraw()));
     }
 }

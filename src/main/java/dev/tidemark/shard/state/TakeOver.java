@@ -342,13 +342,11 @@ public final class TakeOver {
 
         @Override
         public Future<?> inheritReservation(boolean ofMark) {
-            boolean ofSingleServer = ofMark && owner.result().newestShardEpoch() == 0;
-            return (ofSingleServer ? createLiveLogs() : Future.succeededFuture())
-                    .compose(created -> writeReservation(ofMark));
+            return (ofMark ? createLiveLogs() : Future.succeededFuture()).compose(created -> writeReservation(ofMark));
         }
 
         /**
-         * Gives Redis the streams that came from a single server. Only this owner has the mark, and the next one would take a missing key
+         * Gives Redis the streams of a mark that it doesn't know. Only this owner has the mark, and the next one would take a missing key
          * for a loss. Redis gets a reservation only afterwards, so an end in between is announced as a possible loss.
          */
         private Future<?> createLiveLogs() {
@@ -356,6 +354,7 @@ public final class TakeOver {
                     Objects.requireNonNull(restore).watermarks();
             List<StreamRecord> all = watermarks.keySet().stream()
                     .filter(record -> !record.id().name().isShared())
+                    .filter(record -> !known.result().containsKey(record.id()))
                     .toList();
             Future<?> done = Future.succeededFuture();
             for (int from = 0; from < all.size(); from += CREATED_AT_ONCE) {

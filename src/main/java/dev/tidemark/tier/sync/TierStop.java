@@ -40,6 +40,8 @@ public final class TierStop {
     /** True if the uploads have ended well. */
     private volatile boolean copied;
 
+    private volatile boolean marked;
+
     TierStop(Vertx vertx, TierSync.Ports shard, Tier tier, Supplier<Future<?>> uploadAll) {
         this.vertx = vertx;
         this.marks = new Marks(shard, tier.upload::has);
@@ -98,7 +100,15 @@ public final class TierStop {
         }
     }
 
-    /** Leaves the mark of a single server, once keepers and folds have ended, and the reservation is written. Never fails. */
+    public boolean hasCopied() {
+        return copied;
+    }
+
+    public boolean hasLeftMark() {
+        return marked;
+    }
+
+    /** Leaves the mark of a last owner, once keepers and folds have ended, and the reservation is written. Never fails. */
     public Future<?> leaveMark(ReservationFile file) {
         return copied ? leave(() -> marks.afterStop(file.read(), file.text())) : Future.succeededFuture();
     }
@@ -113,6 +123,7 @@ public final class TierStop {
                     Optional<StopMark> mark = ifWhole.call();
                     if (mark.isPresent()) {
                         tier.upload.leave(mark.get());
+                        marked = true;
                         long streams = marks.shard.streams().stream()
                                 .filter(stream -> !stream.name().isJournal())
                                 .count();

@@ -1,0 +1,57 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.LiveLogPage;
+import dev.tidemark.livelog.LiveLogReader;
+import io.vertx.core.Future;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+
+/**
+ * The archived records of a journal that are still in Redis; see {@link JournalHolds}. They stand in for the archive only as far down from W
+ * as no record is missing, because the tier may have a missing one.
+ */
+record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) {
+    private static final int PAGE_RECORDS = 64;
+
+    /** The newest records with {@code from <= id < before}. Fails if only the tier can give the first of them. Blocks. */
+    ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        List<Event> above =
+                before.isAfter(watermark) ? List.of() : await(liveLog.range(journal, before.previous(), watermark, 1));
+        List<Event> falling = await(liveLog.rangeReverse(
+                journal, Position.min(before, watermark.next()), from, Math.min(eventsMax, PAGE_RECORDS)));
+        Event later = above.isEmpty() ? null : above.get(0);
+        Deque<Event> rising = new ArrayDeque<>();
+        long bytes = 0;
+        for (Event record : falling) {
+            boolean joins = later == null ? record.id().equals(watermark) : Interim.follows(record.ordinal(), later);
+            if (!joins || bytes >= bytesMax) {
+                break;
+            }
+            rising.addFirst(record);
+            bytes += record.payload().length;
+            later = record;
+        }
+        if (rising.isEmpty()) {
+            throw Interim.needsTier(journal.stream().name().owner());
+        }
+        ChunkBuilder page = new ChunkBuilder(journal.stream().generation(), 0);
+        rising.forEach(page::add);
+        return new ArchivePage(page.view(), List.of(), !Interim.follows(0, rising.getFirst()));
+    }
+
+    private static List<Event> await(Future<LiveLogPage> page) {
+        try {
+            return page.toCompletionStage().toCompletableFuture().join().events();
+        } catch (CompletionException e) {
+            throw new Problem(Problem.Kind.UNAVAILABLE, "the live log can't be reached").causedBy(e);
+        }
+    }
+}
