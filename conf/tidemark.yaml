@@ -85,9 +85,9 @@ auth:
     jwks: none
     # In place of a key set, a file with one public key or certificate in PEM form.
     key: none
-    # Issuer that a token must have. none: any will do.
+    # Issuer that a token must have. any: no check. none: no check either, and a warning if jwks is a URL.
     issuer: none
-    # Audience that a token must be for. none: any will do.
+    # Audience that a token must be for. any: no check. none: no check either, and a warning if jwks is a URL.
     audience: none
     # Difference between the issuer's clock and ours that is tolerated. 0s to 1h.
     leeway: 30s

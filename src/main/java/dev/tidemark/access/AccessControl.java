@@ -91,6 +91,9 @@ public final class AccessControl {
                 ? ChangedText.ofFile("auth.jwt", jwt == null ? null : Path.of(jwt.keys()), kept)
                 : new ChangedText("auth.jwt: " + download, kept, download);
         everybody = new Caller(this, null);
+        if (jwt != null && !jwt.warning().isEmpty()) {
+            LOG.warn("{}", jwt.warning());
+        }
         look();
     }
 
@@ -138,6 +141,7 @@ public final class AccessControl {
         if (now != null && now.isEmpty()) {
             all.add("auth.jwt: there is no usable key, so every JSON Web Token is refused");
         }
+        all.add(jwt == null ? "" : jwt.warning());
         all.addAll(certificateTroubles);
         all.removeIf(String::isEmpty);
         return all;

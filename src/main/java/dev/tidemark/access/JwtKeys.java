@@ -73,10 +73,10 @@ final class JwtKeys {
     JwtKeys(Vertx vertx, JwtOptions options, String keys) {
         this.options = options;
         JWTOptions checks = new JWTOptions().setLeeway(options.leewaySeconds());
-        if (options.issuer() != null) {
+        if (options.issuer() != null && !options.issuer().equals(JwtOptions.ANY)) {
             checks.setIssuer(options.issuer());
         }
-        if (options.audience() != null) {
+        if (options.audience() != null && !options.audience().equals(JwtOptions.ANY)) {
             checks.addAudience(options.audience());
         }
         JWTAuthOptions all = IssuerKeys.read(keys, options.isDownloaded());

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The source of JSON Web Tokens, and what must stand in them.
  *
  * @param keys a {@code file:} with a key set (JWKS) or one public key, or the HTTP address of a key set
- * @param issuer required issuer; null if any will do
- * @param audience required audience; null if any will do
+ * @param issuer required issuer; null or {@link #ANY} if any will do
+ * @param audience required audience; null or {@link #ANY} if any will do
  * @param leewaySeconds difference between the clocks that is tolerated
  * @param claim name of the claim that holds the rights, or a path to it with dots
  * @param scopePrefix text that stands before each scope that is meant for us; may be empty
@@ -20,6 +20,21 @@ public record JwtOptions(
         int leewaySeconds,
         String claim,
         String scopePrefix) {
+    /** Leaves a check out on purpose. */
+    static final String ANY = "any";
+
+    /** A warning if a check is left out, maybe by mistake; else empty. The keys at a URL often sign for many tenants and services. */
+    String warning() {
+        if (!isDownloaded() || (issuer != null && audience != null)) {
+            return "";
+        }
+        String unset = issuer != null
+                ? "auth.jwt.audience"
+                : audience != null ? "auth.jwt.issuer" : "auth.jwt.issuer and auth.jwt.audience";
+        return "auth.jwt: tokens that the same keys sign for other tenants or services are valid here; set " + unset
+                + ", if need be to '" + ANY + "'";
+    }
+
     boolean isDownloaded() {
         return !"file".equals(keys.getScheme());
     }

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,10 @@ class AccessControlTest {
     }
 
     private AccessControl withIssuer() {
+        return withIssuer("any", "any");
+    }
+
+    private AccessControl withIssuer(@Nullable String name, @Nullable String audience) {
         HttpServer issuer = vertx.createHttpServer()
                 .requestHandler(request -> {
                     Consumer<HttpServerResponse> now = answer;
@@ -64,7 +69,7 @@ class AccessControlTest {
                 .listen(0, "127.0.0.1")
                 .await();
         URI url = URI.create("http://127.0.0.1:" + issuer.actualPort() + "/certs?key=hunter2");
-        return new AccessControl(null, new JwtOptions(url, null, null, 0, "scope", ""), vertx, clock);
+        return new AccessControl(null, new JwtOptions(url, name, audience, 0, "scope", ""), vertx, clock);
     }
 
     private void pass(int more) {
@@ -180,5 +185,14 @@ class AccessControlTest {
         Files.writeString(file, "---\n# tokens\n{{{ garbage\n\t: :");
         access.look();
         assertTrue(access.warnings().toString().contains("line 3 is left out"), access.warnings()::toString);
+    }
+
+    @Test
+    void aKeySetByUrlWarnsOfEachCheckThatIsNotSet() throws Exception {
+        AccessControl unchecked = withIssuer(null, null);
+        assertTrue(unchecked.caller(OLD.token("ES256", CLAIMS)).isKnown());
+        assertTrue(unchecked.warnings().toString().contains("set auth.jwt.issuer and auth.jwt.audience,"));
+        assertTrue(withIssuer("any", null).warnings().toString().contains("set auth.jwt.audience,"));
+        assertEquals(List.of(), withIssuer("https://i/", "us").warnings());
     }
 }

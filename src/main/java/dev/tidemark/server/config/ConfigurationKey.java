@@ -96,10 +96,10 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<String> AUTH_JWT_JWKS = key("auth.jwt.jwks", ValueForm.pathOrUrl(), "none");
     /** Public key in PEM form that checks JSON Web Tokens, in place of a key set. */
     public static final ConfigurationKey<Path> AUTH_JWT_KEY = key("auth.jwt.key", ValueForm.path(), "none");
-    /** Issuer that a JSON Web Token must have; {@code none} if any will do. */
+    /** Issuer that a JSON Web Token must have; {@code none} or {@code any} if any will do. */
     public static final ConfigurationKey<String> AUTH_JWT_ISSUER =
             key("auth.jwt.issuer", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
-    /** Audience that a JSON Web Token must be for; {@code none} if any will do. */
+    /** Audience that a JSON Web Token must be for; {@code none} or {@code any} if any will do. */
     public static final ConfigurationKey<String> AUTH_JWT_AUDIENCE =
             key("auth.jwt.audience", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
     /** Difference between the issuer's clock and ours that is tolerated. */
