@@ -23,11 +23,14 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigurationLoader {
 
     /**
-     * Variables with our prefix that aren't configuration. Container platforms set some of them for a service named tidemark, and the
-     * client commands read the others.
+     * Variables with our prefix that aren't configuration. Container platforms set some of them for each service whose name
+     * begins with tidemark, and the client commands read the others.
      */
     private static final Pattern NOT_OURS =
-            Pattern.compile("TIDEMARK_(SERVICE_(HOST|PORT.*)|PORT|PORT_\\d+_.*|URL|TOKEN)");
+            Pattern.compile("TIDEMARK_((.+_)?(SERVICE_(HOST|PORT.*)|PORT_\\d+_.*)|PORT|URL|TOKEN)");
+
+    /** One more variable of such a service, with its value. The name alone may be that of a key, as for a service tidemark-http. */
+    private static final Pattern SERVICE_LINK = Pattern.compile(".*_PORT=(tcp|udp|sctp)://.*");
 
     private final Map<String, ConfigurationKey<?>> keys = new LinkedHashMap<>();
     private final Map<String, Written> written = new TreeMap<>();
@@ -68,7 +71,8 @@ public final class ConfigurationLoader {
         Map<String, String> names = new LinkedHashMap<>();
         keys.values().forEach(key -> names.put(key.environmentName(), key.name()));
         new TreeMap<>(environment).forEach((variable, text) -> {
-            if (!variable.startsWith(ConfigurationKey.ENVIRONMENT_PREFIX)) {
+            if (!variable.startsWith(ConfigurationKey.ENVIRONMENT_PREFIX)
+                    || SERVICE_LINK.matcher(variable + "=" + text).matches()) {
                 return;
             }
             String name = names.get(variable);

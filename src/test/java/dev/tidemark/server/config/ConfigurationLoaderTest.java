@@ -222,6 +222,27 @@ class ConfigurationLoaderTest {
         assertEquals(8440, load(environment, Map.of()).get(ConfigurationKey.HTTP_PORT));
     }
 
+    @ParameterizedTest
+    @CsvSource({"REDIS", "HEADLESS", "HTTP", "RESP", "EU_1"})
+    void variablesOfAnyKubernetesServiceArePassedOver(String service) {
+        String prefix = "TIDEMARK_" + service;
+        Map<String, String> environment = Map.of(
+                prefix + "_SERVICE_HOST",
+                "10.0.0.1",
+                prefix + "_SERVICE_PORT",
+                "80",
+                prefix + "_SERVICE_PORT_WEB",
+                "80",
+                prefix + "_PORT",
+                "tcp://10.0.0.1:80",
+                prefix + "_PORT_80_TCP",
+                "tcp://10.0.0.1:80",
+                prefix + "_PORT_80_TCP_PORT",
+                "80");
+        assertEquals(8440, load(environment, Map.of()).get(ConfigurationKey.HTTP_PORT));
+        assertThrows(ConfigurationException.class, () -> load(Map.of(prefix + "X_PORT", "80"), Map.of()));
+    }
+
     @Test
     void aKeyThatIsThereTwiceIsRefused() {
         assertTrue(refusal("keepers: 1", "keepers: 2").contains("duplicate key"), "in one map");
