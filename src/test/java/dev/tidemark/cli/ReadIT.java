@@ -103,14 +103,14 @@ class ReadIT {
     @Test
     void prettyIsColumnsThatCannotDriveTheTerminal() {
         server.answer(request -> Answer.lines(
-                event(1, "\"time\":0,\"late\":true,\"data\":{\"a\":\"\u009b31m\"}"),
+                event(1, "\"time\":0,\"late\":true,\"data\":{\"a\":\"\u009b31m\u202e\"}"),
                 event(2, "\"content_type\":\"text/plain\",\"text\":\"x\\u001b[2J\""),
                 event(3, "\"content_type\":\"image/png\",\"base64\":\"AAEC\""),
                 END));
         assertEquals(0, run.at(server, "read", "s", "--output", "pretty"));
         String at = local(1_764_440_000_123L);
         assertEquals(
-                at + "  EVT1  time=" + local(0) + "  late  {\"a\":\"?31m\"}\n"
+                at + "  EVT1  time=" + local(0) + "  late  {\"a\":\"?31m\\u202e\"}\n"
                         + at + "  EVT2  text/plain  \"x\\u001b[2J\"\n"
                         + at + "  EVT3  image/png  (3 bytes)\n",
                 run.out());

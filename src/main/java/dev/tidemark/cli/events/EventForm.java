@@ -5,6 +5,7 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.id.Problem;
 import java.nio.charset.StandardCharsets;
 
 /** Forms in which an event is printed, without a line end. */
@@ -51,7 +52,7 @@ enum EventForm {
                             ? JsonText.quote(event.text())
                             : "(" + event.payload().length + " bytes)";
             columns.append(shown.replaceAll("[\\x7f-\\x9f]", "?"));
-            return columns.toString().getBytes(StandardCharsets.UTF_8);
+            return Problem.visible(columns.toString()).getBytes(StandardCharsets.UTF_8);
         }
     };
 

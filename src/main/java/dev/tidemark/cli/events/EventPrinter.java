@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Prints events to the output, and gaps as notes. */
 final class EventPrinter {
+    private static final byte[] LINE_END = {'\n'};
+
     private final Terminal terminal;
     private final EventForm form;
     private final boolean searches;
@@ -94,7 +96,7 @@ final class EventPrinter {
 
     void print(Event event) {
         terminal.print(form.print(event));
-        terminal.print("\n");
+        terminal.print(LINE_END);
         printed++;
     }
 

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Input and output of a command. Text is written as UTF-8 in every locale. Files and pipes get bytes as they are. A terminal
- * gets no control character but line feed and tab, because whoever writes an event or a name could drive it. One thread at a time, but notes may come
+ * Input and output of a command. Text is written as UTF-8 in every locale. Files and pipes get events as they are. Other text, and all
+ * that a terminal gets, has no control character but line feed and tab, because whoever writes an event or a name could drive it. One thread at a time, but notes may come
  * from any.
  */
 public final class Terminal {
@@ -139,8 +139,9 @@ public final class Terminal {
         return Problem.visible(text.replaceAll("\\p{Cc}", "?"));
     }
 
+    /** Prints text for people. A pipe often ends at a terminal too. */
     public void print(String text) {
-        print(text.getBytes(StandardCharsets.UTF_8));
+        print(escaped(text.getBytes(StandardCharsets.UTF_8)));
     }
 
     public void flush() {

@@ -31,4 +31,12 @@ class TerminalTest {
     void aPipeGetsTheExactBytes() {
         assertEquals(HOSTILE, printed(false));
     }
+
+    @Test
+    void textForPeopleIsEscapedInAPipeToo() {
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, err, false, false, false);
+        terminal.print("{\"reason\":\"\u009b\u202e\"}\n");
+        terminal.flush();
+        assertEquals("{\"reason\":\"\\u009b\\u202e\"}\n", out.toString(UTF_8));
+    }
 }
