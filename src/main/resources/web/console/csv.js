@@ -7,13 +7,18 @@ export const FIELD_COLUMNS_MAX = 200;
 
 const FORMULA_STARTS = /^(?=\s*[=+\-@]|[\t\r])|(?<=[;\t\r\n])(?=[ "]*[=+\-@])/g;
 
+const NEGATIVE_NUMBER = /^-(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+
+/** No field's column gets one of these names. */
+const OWN_COLUMNS = ['event_id', 'event_time', 'event_payload', 'missing_events'];
+
 /**
  * A cell that a spreadsheet takes for text. An apostrophe goes before anything that could begin a formula. Spreadsheets that split at semicolons or
- * tabs ignore quotes in the middle of a line, so a formula could also begin behind these signs, or behind a line break.
+ * tabs ignore quotes in the middle of a line, so a formula could also begin behind these signs, or behind a line break. A plain number stays as it is.
  *
  * @param {string} text
  */
-export const textCell = text => `"${text.replace(FORMULA_STARTS, "'").replaceAll('"', '""')}"`;
+export const textCell = text => `"${(NEGATIVE_NUMBER.test(text) ? text : text.replace(FORMULA_STARTS, "'")).replaceAll('"', '""')}"`;
 
 /** @param {{kind: string, text: string}} value */
 const valueCell = ({ kind, text }) => (kind === 'number' || kind === 'word' ? text : textCell(kind === 'string' ? stringOf(text) : text));
@@ -39,7 +44,7 @@ export class Csv {
     for (const [key, field] of fields) {
       if (!this.#indexes.has(key) && this.#fieldColumns < FIELD_COLUMNS_MAX) {
         this.#fieldColumns++;
-        this.#column(key, field.path.join('.'));
+        this.#column(key, this.#freeName(field.path.join('.')));
       }
       const index = this.#indexes.get(key);
       if (index === undefined) {
@@ -64,6 +69,20 @@ export class Csv {
     const cells = [''];
     cells[this.#column('missing_events')] = textCell(text);
     return rowOf(cells);
+  }
+
+  /**
+   * The name, or if another column has it, the name with `_2`, `_3` and so on.
+   *
+   * @param {string} wanted
+   */
+  #freeName(wanted) {
+    const taken = new Set([...OWN_COLUMNS, ...this.#names].map(textCell));
+    let name = wanted;
+    for (let n = 2; taken.has(textCell(name)); n++) {
+      name = `${wanted}_${n}`;
+    }
+    return name;
   }
 
   /** @param {string} key */

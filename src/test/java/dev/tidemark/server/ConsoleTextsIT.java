@@ -218,6 +218,16 @@ class ConsoleTextsIT {
     }
 
     @Test
+    void csvKeepsNegativeNumbersAndGivesEachColumnItsOwnName() throws Exception {
+        String event = "{\"event_id\":\"-1+1\",\"lon\":\"-122.4\",\"a.b\":1,\"a\":{\"b\":2},\"event_payload\":3}";
+        assertEquals("""
+                "event_id","event_time","event_id_2","lon","a.b","a.b_2","event_payload_2","event_payload"\r
+                1-0,,"'-1+1","-122.4",1,2,3,\r
+                1-0,,,,,,,7\r
+                """, csv(List.of(List.of(event, "7"))).getString(0));
+    }
+
+    @Test
     void payloadsThatDontFitTheColumnsStayWhole() throws Exception {
         JsonObject wide = new JsonObject();
         IntStream.range(0, 201).forEach(i -> wide.put("f" + i, i));
@@ -261,7 +271,8 @@ class ConsoleTextsIT {
         boolean risky = Stream.of("=", "+", "-", "@").anyMatch(text.stripLeading()::startsWith)
                 || text.startsWith("\t")
                 || text.startsWith("\r");
-        return "text " + (risky ? "'" : "") + text.replaceAll("([;\t\r\n])(?=[ \"]*[-=+@])", "$1'");
+        return "text " + (risky && !text.matches("-\\d*(\\d\\.?|\\.\\d+)([eE][-+]?\\d+)?") ? "'" : "")
+                + text.replaceAll("([;\t\r\n])(?=[ \"]*[-=+@])", "$1'");
     }
 
     /** Reads RFC 4180 strictly. A cell in quotes is marked as text. */
