@@ -190,7 +190,7 @@ paths:
       parameters:
         - name: ack
           in: query
-          description: When to answer. `live` means when Redis has the events, `archived` when they are forced to the archive's disk.
+          description: When to answer. `live` means when Redis has the events, `archived` when they are forced to the archive's disk. A stream with an acceptance window refuses `archived` with 400, except for the retry of a stored request.
           schema: {type: string, enum: [live, archived], default: live}
         - name: ids
           in: query

@@ -131,23 +131,17 @@ final class StreamWriter {
      * times.
      */
     private Future<AppendResult> store(LiveStream stream, Request request, int weight, int deletions) {
-        if (request.archived() && stream.settings().acceptanceWindowMs() > 0) {
-            throw Problem.badRequest("ack=archived isn't possible in a stream with an acceptance_window: the frontier"
-                            + " passes an event, and it can be folded, only when the window has; use ack=live")
-                    .with("parameter", "ack")
-                    .with("stored", Problem.Stored.NO.text());
-        }
+        ProducerRequest once = checkAck(stream, request);
         if (stream.id().generation().isAdopted()) {
             throw stream.readOnly();
         }
         checkMember(stream, request);
         List<NewEvent> events = request.events();
-        ProducerRequest once = request.once();
         int stripe = stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
         Future<Void> prepared = streams.prepare(stream, events);
         Future<Appends.Appended> stored = prepared == null
-                ? hand(stream, stripe, request, weight)
-                : prepared.compose(done -> hand(stream, stripe, request, weight));
+                ? hand(stream, stripe, request, once, weight)
+                : prepared.compose(done -> hand(stream, stripe, request, once, weight));
         return stored.compose(
                 appended -> request.archived()
                         ? archived(stream, appended.highest())
@@ -156,6 +150,26 @@ final class StreamWriter {
                 failure -> deletions > 0 && Problem.isNotFound(failure)
                         ? create(request).compose(made -> store(made, request, weight, deletions - 1))
                         : Future.failedFuture(failure));
+    }
+
+    /**
+     * Refuses {@code ack=archived} in a stream with a window. An exactly-once request may have been stored before the window was set, so it
+     * takes the refusal along to the keeper, which knows.
+     */
+    private static @Nullable ProducerRequest checkAck(LiveStream stream, Request request) {
+        ProducerRequest once = request.once();
+        if (!request.archived() || stream.settings().acceptanceWindowMs() == 0) {
+            return once;
+        }
+        Problem refusal = Problem.badRequest(
+                        "ack=archived isn't possible in a stream with an acceptance_window: the frontier"
+                                + " passes an event, and it can be folded, only when the window has; use ack=live")
+                .with("parameter", "ack")
+                .with("stored", Problem.Stored.NO.text());
+        if (once == null) {
+            throw refusal;
+        }
+        return once.onlyAsRepeat(refusal);
     }
 
     /** Creates the stream, unless the request is only meant for one that has events. */
@@ -168,12 +182,12 @@ final class StreamWriter {
                         "there is no stream '" + request.stream().value() + "'; nothing was stored"));
     }
 
-    private Future<Appends.Appended> hand(LiveStream stream, int stripe, Request request, int weight) {
+    private Future<Appends.Appended> hand(
+            LiveStream stream, int stripe, Request request, @Nullable ProducerRequest once, int weight) {
         List<NewEvent> events = request.events();
         Future<Appends.Appended> stored = weight <= BatchTurns.SMALL
-                ? appends.append(stream, stripe, events, request.once(), request.expectedEnd())
-                : storing.take(
-                        weight, () -> appends.append(stream, stripe, events, request.once(), request.expectedEnd()));
+                ? appends.append(stream, stripe, events, once, request.expectedEnd())
+                : storing.take(weight, () -> appends.append(stream, stripe, events, once, request.expectedEnd()));
         boolean onlyFinishes = Finish.is(events.get(0).type()) && events.get(0).importId() == null;
         return onlyFinishes ? stored.recover(failure -> finishedBefore(stream, failure)) : stored;
     }

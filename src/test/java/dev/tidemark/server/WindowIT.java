@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -383,6 +384,22 @@ class WindowIT {
         assertEquals(409, append("plain", ENVELOPES, line).status());
         Api.Answer archived = append("window", "application/json", "1", "?ack=archived");
         assertEquals(400, archived.status(), archived.text());
+    }
+
+    @Test
+    void theRetryOfAnArchivedAppendIsADuplicateThoughAWindowWasSetSince() {
+        BiFunction<String, String, Api.Answer> append =
+                (key, ack) -> api().send(api().request(Api.stream("retried") + "/events?ack=" + ack)
+                        .header("Content-Type", "application/json")
+                        .header("Idempotency-Key", key)
+                        .POST(HttpRequest.BodyPublishers.ofString("1")));
+        assertEquals(201, append.apply("stored", "archived").status());
+        assertEquals(200, api().put("retried", "{\"acceptance_window\":\"1s\"}").status());
+        Api.Answer again = append.apply("stored", "archived");
+        assertEquals(200, again.status(), again::text);
+        assertTrue(again.json().getBoolean("duplicate"));
+        assertEquals(400, append.apply("new", "archived").status());
+        assertEquals(201, append.apply("new", "live").status());
     }
 
     @Test

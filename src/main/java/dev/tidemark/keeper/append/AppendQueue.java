@@ -72,6 +72,10 @@ public final class AppendQueue {
             }
             return false;
         }
+        if (append.request != null && append.request.refusalIfNew() != null) {
+            append.fail(append.request.refusalIfNew());
+            return false;
+        }
         if (!mayGo(append)) {
             waitFirst(append);
             return false;
