@@ -1,5 +1,6 @@
 package dev.tidemark.cli;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
@@ -17,7 +18,6 @@ import dev.tidemark.tier.BackupCut;
 import dev.tidemark.tier.DirectoryStore;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -84,11 +84,7 @@ final class BackupCommand implements Callable<Integer> {
         try {
             Backup backup = Backup.open(new DirectoryStore(directory));
             backup.streams(streams.keySet());
-            streams.forEach((stream, members) -> {
-                // In this order, no group has passed an event that the backup lacks.
-                attempt(client, stream.name().journal(), () -> backUpJournal(client, stream.name(), backup));
-                attempt(client, stream.name(), () -> backUp(new Source(client, stream, Map.of()), members, backup));
-            });
+            streams.forEach((stream, members) -> backUp(new Source(client, stream, Map.of()), members, backup));
             backup.holes().forEach(terminal::note);
             failures += backup.holes().size();
         } catch (IOException e) {
@@ -97,14 +93,12 @@ final class BackupCommand implements Callable<Integer> {
         return streams.size();
     }
 
-    private interface Step {
-        void run() throws IOException;
-    }
-
-    /** Takes the step for one stream or journal. If that fails, the others still have their turn. */
-    private void attempt(TidemarkClient client, StreamName name, Step step) {
+    /** Takes the step for one stream or journal. False if that fails; the others still have their turn. */
+    @CanIgnoreReturnValue
+    private boolean attempt(TidemarkClient client, StreamName name, Backup.Step step) {
         try {
             step.run();
+            return true;
         } catch (IOException | JsonFields.Malformed | TidemarkException e) {
             if (e instanceof TidemarkException failed && failed.status() == 0) {
                 throw failed;
@@ -115,6 +109,7 @@ final class BackupCommand implements Callable<Integer> {
             } else if (!name.isJournal()) {
                 terminal.note(name + " has expired or was deleted during this run");
             }
+            return false;
         }
     }
 
@@ -127,15 +122,51 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private void backUp(Source source, int members, Backup backup) throws IOException {
+    /**
+     * Copies a stream and its journal. The stream goes first, so that a history that has branched leaves the groups in the backup alone. It
+     * goes again after new records, so that no group has passed an event that the backup lacks.
+     */
+    private void backUp(Source source, int members, Backup backup) {
         StreamName name = source.id.name();
-        terminal.progress(() -> "backing up " + name + ", " + megabytes(bytesStored));
-        long before = bytesStored;
-        Position through = members > 1 ? copyMembers(source, members, backup) : copy(source, backup);
-        if (bytesStored > before) {
-            terminal.clearProgress();
-            terminal.print(name + ": up to " + source.id.generation().idText(through) + ", "
-                    + megabytes(bytesStored - before) + "\n");
+        Copy stream = new Copy(source, members, backup);
+        if (attempt(source.client, name, stream)) {
+            long before = bytesStored;
+            attempt(source.client, name.journal(), () -> backUpJournal(source.client, name, backup));
+            if (bytesStored > before) {
+                attempt(source.client, name, stream);
+            }
+            stream.report();
+        }
+    }
+
+    /** Copies what is new in one stream or journal, each time it runs. */
+    private final class Copy implements Backup.Step {
+        private final Source source;
+        private final int members;
+        private final Backup backup;
+        private Position through = Position.ZERO;
+        private long bytes;
+
+        Copy(Source source, int members, Backup backup) {
+            this.source = source;
+            this.members = members;
+            this.backup = backup;
+        }
+
+        @Override
+        public void run() throws IOException {
+            terminal.progress(() -> "backing up " + source.id.name() + ", " + megabytes(bytesStored));
+            long before = bytesStored;
+            through = members > 1 ? copyMembers(source, members, backup) : copy(source, backup);
+            bytes += bytesStored - before;
+        }
+
+        void report() {
+            if (bytes > 0) {
+                terminal.clearProgress();
+                terminal.print(source.id.name() + ": up to "
+                        + source.id.generation().idText(through) + ", " + megabytes(bytes) + "\n");
+            }
         }
     }
 
@@ -146,7 +177,9 @@ final class BackupCommand implements Callable<Integer> {
         }
         backup.journal(stream, journal);
         if (journal != null) {
-            backUp(new Source(client, journal, JOURNAL), 1, backup);
+            Copy records = new Copy(new Source(client, journal, JOURNAL), 1, backup);
+            records.run();
+            records.report();
         }
     }
 
@@ -162,42 +195,38 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    /** An empty input that takes a step when it is read. */
-    private static InputStream atItsRead(Step step) {
-        return new InputStream() {
-            @Override
-            public int read() throws IOException {
-                step.run();
-                return -1;
-            }
-
-            @Override
-            public int read(byte[] into, int from, int length) throws IOException {
-                return read();
-            }
-        };
-    }
-
     /**
-     * Copies everything that is final now; returns the id of the last event. The record is fetched again behind the last byte of each
+     * Copies everything that is final now; returns the id of the last event. The record is fetched behind the last byte of each
      * segment, before that is stored. A server looks for a finish only if the record allows for one, so no record may be older than the events.
      */
     private Position copy(Source source, Backup backup) throws IOException {
         Position end = source.fold();
-        backup.record(source.id, source.record());
+        backup.checkEnd(source.id, end);
+        Backup.Step record = () -> backup.record(source.id, source.record());
+        long before = bytesStored;
         long bytes = 1;
         while (bytes > 0 && backup.through(source.id).isBefore(end)) {
-            try (InputStream segment = source.segment(backup.through(source.id))) {
-                bytes = backup.add(
-                        source.id,
-                        new SequenceInputStream(segment, atItsRead(() -> backup.record(source.id, source.record()))));
+            try {
+                bytes = addSegment(source, backup, record);
+            } catch (IOException | TidemarkException first) {
+                // Retention may have removed the segment while it was sent.
+                bytes = addSegment(source, backup, record);
             }
             bytesStored += bytes;
+        }
+        if (bytesStored == before) {
+            record.run();
         }
         if (source.query.containsKey("member") && backup.through(source.id).isBefore(end)) {
             throw new IOException("member " + source.query.get("member") + " doesn't give its newest events");
         }
         return backup.through(source.id);
+    }
+
+    private static long addSegment(Source source, Backup backup, Backup.Step record) throws IOException {
+        try (InputStream segment = source.segment(backup.through(source.id))) {
+            return backup.add(source.id, segment, record);
+        }
     }
 
     /** Copies the members of a spread stream; returns the cut. Order is final up to there before any member is copied. */

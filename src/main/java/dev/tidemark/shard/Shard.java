@@ -201,12 +201,12 @@ public final class Shard {
                     : new EndNotes(liveLog.ends(), state.epoch(), new EndPorts(this, tier), callers);
             rules = new TierRules(
                     ends == null ? tier.trimmable() : holds.limit(ends::trimmable),
-                    tier.prunable(),
+                    tier.prunableFiles(),
                     tier.leavable(),
                     ofTier.localMaxAgeMs());
         }
         trimmable = rules.trimmable();
-        prunable = rules.prunable();
+        prunable = tier == null ? rules.prunable() : tier.prunable();
 
         pressure = new MemoryPressure(new Windows(), options.redis().memoryHighPercent(), clock, keepers::liveLogRoom);
         fold = FoldWorkers.over(

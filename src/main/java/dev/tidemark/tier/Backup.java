@@ -1,10 +1,12 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -185,7 +187,7 @@ public final class Backup {
         String name = objects.record(StreamObjects.EPOCH, known.records);
         Path file = Files.createTempFile("tidemark", ".json");
         try {
-            FormatMark.admit(store, record, file);
+            FormatMark.admit(store, FormatMark.neededFor(record), file);
             Files.writeString(file, record);
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));
@@ -205,9 +207,19 @@ public final class Backup {
      *
      * @param segment as the server packed it
      * @return number of bytes; 0 if the server had nothing more
-     * @throws IOException if the segment is damaged or was cut short; then nothing is stored
+     * @throws IOException if the segment is damaged or was cut short, or has another history; then nothing is stored
      */
     public long add(StreamId stream, InputStream segment) throws IOException {
+        return add(stream, segment, () -> {});
+    }
+
+    /** Work on a backup. */
+    public interface Step {
+        void run() throws IOException;
+    }
+
+    /** The same as {@link #add(StreamId, InputStream)}, with a step between the checks and the storing. */
+    public long add(StreamId stream, InputStream segment, Step beforeStoring) throws IOException {
         Path file = Files.createTempFile("tidemark", ".seg");
         try {
             long bytes = Files.copy(segment, file, StandardCopyOption.REPLACE_EXISTING);
@@ -218,6 +230,8 @@ public final class Backup {
                 if (!through.isAfter(known.through)) {
                     throw new IOException("the segment ends at " + through + ", and the backup at " + known.through);
                 }
+                checkContinues(stream, checked, file);
+                beforeStoring.run();
                 noteHole(stream, known.through, checked);
                 store.put(
                         StreamObjects.of(stream)
@@ -229,6 +243,38 @@ public final class Backup {
         } finally {
             Files.delete(file);
         }
+    }
+
+    /** @throws IOException if the server's archive ends before the backup does */
+    public void checkEnd(StreamId stream, Position watermark) throws IOException {
+        if (watermark.isBefore(through(stream))) {
+            throw branched(stream);
+        }
+    }
+
+    /** A segment that begins before the backup's last event must have that event, or damage in its place. Those from the tier begin so. */
+    private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
+        Position end = through(stream);
+        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        if (start == null || !start.after().isBefore(end)) {
+            return;
+        }
+        SegmentChain.Part only = new SegmentChain.Part(
+                new ObjectStore.Stored(next.name(), Files.size(file)),
+                new StreamObjects.Range(start.after(), next.through(), StreamObjects.EPOCH));
+        SegmentBlocks blocks = new SegmentBlocks(
+                SegmentChain.EMPTY.with(only), new SegmentCache(new DirectoryStore(Disk.directoryOf(file)), 0));
+        ArchivePage there = new CopiedPages(blocks, stream.generation(), -1, next.through())
+                .read(end.previous(), end, 1, Integer.MAX_VALUE, null);
+        if (there.events().count() == 0 && there.gaps().stream().noneMatch(gap -> gap.reason() == Gap.Reason.DAMAGED)) {
+            throw branched(stream);
+        }
+    }
+
+    private IOException branched(StreamId stream) {
+        return new IOException("the server's history differs from the backup's: the server lacks "
+                + Restore.shown(stream, through(stream))
+                + ", as after a start from an older copy. Keep this backup for its events, and back up to a new place");
     }
 
     /** Reads a segment from its first byte to its last, and marks the backup with the format that the segment needs. */

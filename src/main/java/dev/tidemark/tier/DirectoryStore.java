@@ -18,6 +18,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 
 /**
  * Objects as files of a directory, such as one on another disk. A file gets its name only when its content is on disk, so a file that a
@@ -49,7 +50,8 @@ public final class DirectoryStore implements ObjectStore {
         synchronized (this) {
             Disk.createDirectories(directory);
         }
-        Path aside = root.resolve(name + UNFINISHED);
+        // Several nodes may write the same mark at once.
+        Path aside = root.resolve(name + (FormatMark.isMark(name) ? "." + UUID.randomUUID() : "") + UNFINISHED);
         try {
             Files.copy(content, aside, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
             Disk.REAL.force(aside);

@@ -62,16 +62,14 @@ public final class FormatMark {
         return format;
     }
 
-    /** Marks a store for a record that is about to be stored there, unless it has that mark or needs none. */
-    static void admit(ObjectStore store, String record, Path scratch) throws IOException {
-        int format;
+    /** The format that a store needs for a stream's record. */
+    static int neededFor(String record) {
         try {
-            format = RecordText.parse(record).storedFormat();
+            return RecordText.parse(record).storedFormat();
         } catch (IOException damaged) {
             // The stream's events must be copied all the same.
-            return;
+            return 1;
         }
-        admit(store, format, scratch);
     }
 
     /** Marks a store for an object in that format, unless it has that mark or needs none. */

@@ -20,6 +20,7 @@ final class StreamUpload {
 
     private final TierObjects objects;
     private final boolean filesLeave;
+    private final SegmentRetention retention;
 
     Source source;
     /** True if the local archive was opened, so that its W is known. */
@@ -49,6 +50,7 @@ final class StreamUpload {
         this.source = source;
         this.objects = objects;
         this.filesLeave = filesLeave;
+        retention = objects.newRetention();
     }
 
     StreamId id() {
@@ -61,6 +63,10 @@ final class StreamUpload {
 
     // ---- without I/O
 
+    private boolean filesExpire() {
+        return source.settings().prunesArchive() || id().name().isJournal();
+    }
+
     private boolean isRecorded() {
         return source.settings().equals(recorded) && source.revision() == recordedRevision;
     }
@@ -70,8 +76,8 @@ final class StreamUpload {
         try {
             return known
                     && isRecorded()
-                    && objects.expired(id(), source.settings(), source.cut()) == 0
-                    && !objects.lacksStart(id(), archive(), filesLeave);
+                    && objects.expired(source, retention) == 0
+                    && !objects.lacksStart(id(), archive(), filesLeave || filesExpire());
         } catch (RuntimeException gone) {
             return true;
         }
@@ -143,8 +149,8 @@ final class StreamUpload {
             recorded = source.settings();
             recordedRevision = source.revision();
         }
-        objects.prune(id(), source.settings(), source.cut());
-        objects.learnStart(id(), archive, filesLeave);
+        objects.prune(source, retention);
+        objects.learnStart(id(), archive, filesLeave, filesExpire());
     }
 
     void storeRecord() throws IOException {

@@ -369,10 +369,16 @@ class TierObjects {
                 && (!archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes()));
     }
 
-    /** Reads where the copy begins, if {@link #lacksStart}. */
-    void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave) throws IOException {
-        if (lacksStart(stream, archive, filesLeave)) {
-            if (!Files.exists(needed)) {
+    /**
+     * Reads where the copy begins, if {@link #lacksStart}.
+     *
+     * @param filesLeave true if local files leave although their events stay
+     * @param filesExpire true if retention removes local files
+     */
+    void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave, boolean filesExpire)
+            throws IOException {
+        if (lacksStart(stream, archive, filesLeave || filesExpire)) {
+            if (lacksStart(stream, archive, filesLeave) && !Files.exists(needed)) {
                 Files.writeString(needed, "Older events of this server are only in the tier (tier.url).\n");
             }
             SegmentChain segments = index.of(stream).segments();
@@ -392,31 +398,26 @@ class TierObjects {
         return start == null ? new CopiedPages.Start(after, 0, after.next()) : start;
     }
 
-    /** Number of the oldest segments that the stream's limits want removed. Those that a start needs stay. Doesn't block. */
-    int expired(StreamId stream, StreamSettings settings, Position cut) {
-        SegmentChain segments = index.of(stream).segments();
-        boolean byAge =
-                settings.archiveMaxAgeMs() != Units.NONE && !stream.generation().isAdopted();
-        long oldestMs = byAge ? clock.wallMs() - settings.archiveMaxAgeMs() : 0;
-        long bytes = settings.ownArchiveMaxBytes() == Units.NONE ? 0 : segments.bytes();
-        long neededFromMs = segments.through().ms() - Restore.neededMs(settings);
-        int gone = 0;
-        while (gone < segments.parts().size() - 1
-                && segments.parts().get(gone).range().through().ms() <= neededFromMs) {
-            Part oldest = segments.parts().get(gone);
-            Position last = oldest.range().through();
-            if (bytes <= settings.ownArchiveMaxBytes() && last.ms() >= oldestMs && last.isAfter(cut)) {
-                break;
-            }
-            bytes -= oldest.object().bytes();
-            gone++;
-        }
-        return gone > 0 && clock.trouble().isEmpty() ? gone : 0;
+    SegmentRetention newRetention() {
+        return new SegmentRetention(store, clock);
+    }
+
+    /** See {@link SegmentRetention#expired}. */
+    int expired(TierUpload.Source source, SegmentRetention retention) {
+        return retention.expired(
+                source,
+                index.of(source.id()).segments(),
+                localBegin(source.archive().get()));
     }
 
     /** Removes the segments that are {@link #expired}. */
-    void prune(StreamId stream, StreamSettings settings, Position cut) throws IOException {
-        int gone = expired(stream, settings, cut);
+    void prune(TierUpload.Source source, SegmentRetention retention) throws IOException {
+        StreamId stream = source.id();
+        int gone = expired(source, retention);
+        while (gone == SegmentRetention.UNDECIDED) {
+            retention.readFoot(index.of(stream).segments());
+            gone = expired(source, retention);
+        }
         if (gone > 0) {
             StreamObjects objects = StreamObjects.of(stream);
             SegmentChain segments = index.of(objects).segments();

@@ -55,7 +55,7 @@ final class TierRecords {
             return known.object().name();
         }
         String name = objects.recordAfter(known == null ? null : known.object().name(), writer.epoch());
-        FormatMark.admit(store, record, writer.scratch());
+        writer.admit(FormatMark.neededFor(record));
         writer.putText(name, record);
         newest.put(objects, new Newest(new ObjectStore.Stored(name, content.length), digest));
         if (known != null) {

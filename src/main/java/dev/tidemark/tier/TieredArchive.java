@@ -194,14 +194,22 @@ final class TieredArchive implements ArchiveReader {
                 && (local.events() == 0 || !before.isAfter(local.earliest()));
     }
 
-    /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again. */
+    /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again.
+     * The same holds if retention has removed a segment under the read. */
     private ArchivePage read(Function<Position, ArchivePage> from) {
         local.open();
         while (true) {
             Position begin = localBegin();
-            ArchivePage page = from.apply(begin);
-            if (begin.equals(localBegin())) {
-                return page;
+            Position pruned = index.of(stream).segments().skipped();
+            try {
+                ArchivePage page = from.apply(begin);
+                if (begin.equals(localBegin())) {
+                    return page;
+                }
+            } catch (ArchiveException e) {
+                if (pruned.equals(index.of(stream).segments().skipped())) {
+                    throw e;
+                }
             }
         }
     }

@@ -20,6 +20,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -207,7 +208,7 @@ class SpreadArchiveIT {
 
     @Test
     @Order(4)
-    void theLimitOfBytesHoldsForTheWholeStream() throws IOException {
+    void theLimitOfBytesHoldsForTheWholeStreamAndSparesTheNewestFiles() throws IOException {
         Api api = cluster.api();
         assertEquals(
                 201,
@@ -228,18 +229,47 @@ class SpreadArchiveIT {
         }
         List<String> all = Api.ids(api.events(Api.stream("log") + "/events"));
         int busy = EventId.parse(large.get(0)).node();
-        Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> marksOfPruning("log", busy) > 0);
+
         assertTrue(api.get(Api.stream("log")).json().getString("warning").contains("newest files of the members"));
 
         // The member's only local file has all events, and its next owner has only the tier.
         NodeProcess owner = cluster.owner("log", busy);
         Api other = cluster.apiBeside(owner);
         cluster.removeNode(owner, new Ledger());
-        List<String> kept = all.subList(all.indexOf(large.get(1)) + 1, all.size());
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .ignoreExceptions()
-                .untilAsserted(() -> assertEquals(kept, Api.ids(other.events(Api.stream("log") + "/events"))));
+                .untilAsserted(() -> assertEquals(all, Api.ids(other.events(Api.stream("log") + "/events"))));
+        assertEquals(0, marksOfPruning("log", busy));
+        String clock = System.getenv("TIDEMARK_TEST_CLOCK_FILE");
+        if (clock != null) {
+            checkTheNextDay(other, all, Path.of(clock));
+        }
+    }
+
+    /** Only in the long run, because a jump of the clock counts after a minute. */
+    private static void checkTheNextDay(Api other, List<String> all, Path clock) throws IOException {
+        long tomorrowMs = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
+        Files.writeString(clock, "24h");
+        AtomicInteger seq = new AtomicInteger();
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> EventId.parse(append(other, "log", "large", 6 + seq.getAndIncrement(), "x")
+                                        .json()
+                                        .getString("first"))
+                                .ms()
+                        >= tomorrowMs);
+        assertEquals(200, other.fold("log").status());
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .until(() -> !all.get(0).equals(other.seam("log").getString("earliest")));
+        List<String> kept = Api.ids(other.events(Api.stream("log") + "/events"));
+        // The new owner's short copy of the old file is within the limit, and may stay.
+        List<String> old = kept.stream().filter(all::contains).toList();
+        assertTrue(old.size() < all.size() / 2, old::toString);
+        assertEquals(all.subList(all.size() - old.size(), all.size()), old);
+
         assertEquals(kept, Api.ids(other.events(Api.stream("log") + "/tail?n=1000")));
         assertEquals(kept.get(0), other.seam("log").getString("earliest"));
         Api.Answer gone = other.get(Api.stream("log") + "/events?after=" + all.get(0));

@@ -15,6 +15,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.catalog.StreamRecord;
@@ -23,9 +24,11 @@ import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.append.ProducerHistory;
@@ -318,6 +321,7 @@ class TierIT {
         // The second segment replaces the first one, which stays for some minutes.
         for (long atMs : List.of(0L, 1_000L, 2 * Sample.DAY_MS, 3 * Sample.DAY_MS)) {
             fold(archive, atMs, 2);
+            var unused = archive.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0, tier.safe(archive.id()));
             tier.upload.finish();
         }
 
@@ -376,11 +380,11 @@ class TierIT {
         FaultyStore store = store();
         Tier tier = tier(store, "one");
         for (int i = 0; i < 10; i++) {
-            fold(archive, i * 1_000L, 1);
+            fold(archive, i < 9 ? i * 1_000L : Sample.DAY_MS, 1);
             tier.upload.finish();
         }
         settings = settings.with(Map.of(Setting.ARCHIVE_MAX_AGE, Sample.DAY_MS));
-        serve(archive);
+        serve(newest("new"));
         if (wholeStream) {
             sources.clear();
         }
@@ -435,11 +439,53 @@ class TierIT {
         serve(archive);
         Tier tier = tier(store(), "one");
         for (int i = 0; i < 6; i++) {
-            fold(archive, i * 300_000L, 1);
+            fold(archive, Sample.DAY_MS + (i - 5) * 300_000L, 1);
+            tier.upload.finish();
+        }
+        serve(newest("new"));
+        beat(tier);
+        assertEquals(3, segments());
+    }
+
+    @Test
+    void theCutOfASpreadStreamRemovesNeitherLocalEventsNorTheNewestFile() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        sources.add(new TierUpload.Source(archive.id(), settings, () -> archive, 0, Position.MAX));
+        Tier tier = tier(store(), "one");
+        for (int i = -2; i < 3; i++) {
+            fold(archive, Sample.DAY_MS + i * 60_000L, 1);
             tier.upload.finish();
         }
         beat(tier);
+        assertEquals(5, segments());
+        StreamArchive next = newest("new");
+        sources.set(0, new TierUpload.Source(archive.id(), settings, () -> next, 0, Position.MAX));
+        beat(tier);
         assertEquals(3, segments());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theSegmentsOfAnAdoptedStreamGoByTheTimeOfTheirFold(boolean byAge) throws IOException {
+        settings = settings.with(
+                byAge ? Map.of(Setting.ARCHIVE_MAX_AGE, Sample.DAY_MS) : Map.of(Setting.ARCHIVE_MAX_BYTES, 1L));
+        StreamId id = new StreamId(new StreamName("adopted"), Generation.adopted(random));
+        StreamArchive archive =
+                files.open(dir.resolve("archive"), Disk.REAL, new StreamRecord(id, Map.of(), Sample.DAY, false));
+        serve(archive);
+        Tier tier = tier(store(), "one");
+        for (int i = 0; i < 6; i++) {
+            files.wallMs.set(Sample.DAY + i / 3 * Sample.DAY_MS);
+            fold(archive, i * 1_000L, 1);
+            tier.upload.finish();
+        }
+        var unused = archive.prune(Position.ZERO, 1, 0, Position.MAX);
+        beat(tier);
+        // The last segment of a file counts for the next file, into which it may reach.
+        assertEquals(byAge ? 6 : 4, segments());
+        clock.advanceMs(9 * Sample.DAY_MS);
+        beat(tier);
+        assertEquals(4, segments());
     }
 
     private long segments() throws IOException {

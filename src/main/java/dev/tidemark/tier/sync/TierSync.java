@@ -209,6 +209,11 @@ public final class TierSync {
         return stream -> required || !isGivenUp() ? tier.safe(stream) : Position.MAX;
     }
 
+    /** The same for the files of a stream with a folder. They also wait until readers know where the copy begins. */
+    public SafeMark prunableFiles() {
+        return stream -> required || !isGivenUp() ? tier.readable(stream) : Position.MAX;
+    }
+
     private boolean isGivenUp() {
         return !figures().isReached() && (clock.monotonicNs() - reachedNs > AWAY_NS || shard.isDiskFailing());
     }
