@@ -208,16 +208,17 @@ class DefaultLagsIT {
         Api next = node().api();
 
         // The dead letters make a snapshot so large that more than 1,000 records follow it.
-        assertEquals(201, api.append("busy", numbers(1_800)).status());
+        assertEquals(201, api.append("busy", numbers(1_500)).status());
         assertEquals(
                 201, busy.put("{\"ack_wait\":\"none\",\"max_pending\":2000}").status());
-        busy.post(
-                "reject",
-                JsonObject.of("consumer", "worker", "ids", Api.ids(busy.take(500)), "reason", "r".repeat(190)));
-        for (int take = 0; take < 2; take++) {
-            Api.ids(busy.take(650))
-                    .forEach(id -> busy.post("ack", JsonObject.of("consumer", "worker", "ids", List.of(id))));
+        List<String> ids = new ArrayList<>(Api.ids(busy.take(750)));
+        ids.addAll(Api.ids(busy.take(750)));
+        for (String id : ids.subList(0, 300)) {
+            busy.post(
+                    "reject", JsonObject.of("consumer", "worker", "ids", List.of(id), "reason", id + "r".repeat(176)));
         }
+        ids.subList(300, 1_500)
+                .forEach(id -> busy.post("ack", JsonObject.of("consumer", "worker", "ids", List.of(id))));
         archive(api, "quiet");
         archive(api, "busy");
         Map<GroupAt, JsonObject> states = Map.of(quiet.on(next), quiet.state(), busy.on(next), busy.state());
