@@ -13,6 +13,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * the first entries that wait are counted, and the rest is estimated. Both are null only if the stream can't be read.
  */
 record GroupLag(@Nullable Long read, @Nullable Long lag) {
+    private static final long GROUP_BYTES = 512;
     private static final int SAMPLE_EVENTS = 1_000;
     private static final long SAMPLE_BYTES = 256 << 10;
 
     /** Gives the lags of some groups in their order. Only one sample is on the heap at a time. */
     static Future<List<GroupLag>> ofAll(Answer answer, Reads reads, List<GroupInfo> groups) {
         Promise<List<GroupLag>> done = Promise.promise();
+        answer.keeps(GROUP_BYTES * groups.size());
         next(answer, reads, groups, new ArrayList<>(), done);
         return done.future();
     }
@@ -36,10 +39,22 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
             done.complete(lags);
             return;
         }
-        answer.on(of(reads, groups.get(lags.size())), done, lag -> {
+        GroupInfo group = groups.get(lags.size());
+        int same = 0;
+        while (!standsAlike(groups.get(same), group)) {
+            same++;
+        }
+        answer.on(same < lags.size() ? Future.succeededFuture(lags.get(same)) : of(reads, group), done, lag -> {
             lags.add(lag);
             answer.later(done, () -> next(answer, reads, groups, lags, done));
         });
+    }
+
+    /** Groups at one place share a sample. */
+    private static boolean standsAlike(GroupInfo one, GroupInfo other) {
+        return one.position().equals(other.position())
+                && one.tally().passed() == other.tally().passed()
+                && Objects.equals(one.behind(), other.behind());
     }
 
     /** Never fails. */

@@ -2,6 +2,7 @@ package dev.tidemark.resp.command;
 
 import dev.tidemark.access.Right;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupInfo;
 import dev.tidemark.group.GroupLimits;
@@ -20,6 +21,7 @@ import io.vertx.core.Promise;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The commands that show groups: {@code XPENDING}, and their parts of {@code XINFO}. Dead events aren't shown. */
@@ -159,16 +161,31 @@ final class GroupViews {
         }
         // A group that is deleted meanwhile was counted already, and is shown as it was listed.
         GroupInfo listed = rest.next();
+
         Future<Void> written = answer.then(
-                CommandPorts.orIfAbsent(groups.show(listed.id()), listed),
+                CommandPorts.orIfAbsent(patiently(answer, () -> groups.show(listed.id())), listed),
                 group -> answer.then(
                         CommandPorts.orIfAbsent(
-                                groups.pending(group.id(), ALL).map(PendingPage::events), List.<PendingPage.Event>of()),
+                                patiently(answer, () -> groups.pending(group.id(), ALL))
+                                        .map(PendingPage::events),
+                                List.<PendingPage.Event>of()),
                         events -> answer.then(
                                 GroupLag.of(reads, group),
                                 lag -> full(new LongReply(answer), group, lag, events, count)
                                         .write())));
         answer.on(written, done, one -> answer.later(done, () -> full(answer, rest, count, done)));
+    }
+
+    /** Repeats a call that has found no memory, because a reply that has begun can't be refused. The call itself waits. */
+    private static <T> Future<T> patiently(Answer answer, Supplier<Future<T>> call) {
+        return call.get().recover(failure -> {
+            if (!(failure instanceof Problem problem) || problem.kind() != Problem.Kind.OVERLOADED) {
+                return Future.failedFuture(failure);
+            }
+            Promise<T> again = Promise.promise();
+            answer.later(again, () -> patiently(answer, call).onComplete(again));
+            return again.future();
+        });
     }
 
     private LongReply full(LongReply reply, GroupInfo group, GroupLag lag, List<PendingPage.Event> events, long count) {

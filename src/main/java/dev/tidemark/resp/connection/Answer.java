@@ -107,9 +107,9 @@ public final class Answer {
         return connection.memory.clients;
     }
 
-    /** Refuses a large answer that has reserved nothing, if there is no room for it. */
+    /** Refuses a large answer that has reserved nothing, if there is no room for it and it hasn't begun. */
     public void admit(long bytes) {
-        if (!connection.intake.admitsResponse(bytes)) {
+        if (!begun && !connection.intake.admitsResponse(bytes)) {
             throw memory().refusal(MemoryUse.RESPONSES);
         }
     }
