@@ -79,6 +79,8 @@ public final class Intake extends ChannelDuplexHandler {
     private int undecodedBytes;
     /** Events on the heap that the answer under way keeps. */
     private long keptBytes;
+    /** Time for which the request under way has waited for room. It may need many pages before its first byte. */
+    private long waitedNs;
     /** Written output that waits on the heap. */
     private long heapBytes;
 
@@ -130,6 +132,7 @@ public final class Intake extends ChannelDuplexHandler {
      * first wait until the client has taken everything. Any thread.
      */
     private void cut() {
+        memory.clients.disconnects.increment();
         try {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         } catch (ChannelException alreadyClosed) {
@@ -212,11 +215,17 @@ public final class Intake extends ChannelDuplexHandler {
      * @param begun true if the client has got a part of the response, so that it can't be refused
      */
     public <T> Future<T> withRoom(long bytes, boolean begun, Supplier<Future<T>> read) {
-        return memory.clients.with(
-                new ClientMemory.Demand(MemoryUse.READS, bytes, keptBytes, begun),
-                room -> channel.isActive()
-                        ? read.get()
-                        : Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "the client has gone")));
+        if (!begun && waitedNs >= ClientMemory.WAIT_MS_MAX * 1_000_000) {
+            waitedNs = 0;
+            return Future.failedFuture(memory.clients.refusal(MemoryUse.READS));
+        }
+        long askedNs = memory.clock.monotonicNs();
+        return memory.clients.with(new ClientMemory.Demand(MemoryUse.READS, bytes, keptBytes, begun), room -> {
+            waitedNs += memory.clock.monotonicNs() - askedNs;
+            return channel.isActive()
+                    ? read.get()
+                    : Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "the client has gone"));
+        });
     }
 
     /** False if a response of this size must be refused, because it has reserved nothing and there is no room. */
@@ -260,6 +269,7 @@ public final class Intake extends ChannelDuplexHandler {
     public boolean admitsRequest(boolean free, ByteBuf in) {
         boolean admitted = admits(free && channel.isWritable(), requestBegun, in);
         requestBegun |= admitted;
+        waitedNs = admitted ? 0 : waitedNs;
         return admitted;
     }
 

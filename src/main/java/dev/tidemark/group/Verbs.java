@@ -148,7 +148,8 @@ final class Verbs {
         return stopped(
                 "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
                 gone.reason(),
-                "move the group to go on",
+                "to go on, move the group to its own position, "
+                        + ledger.source.id().generation().idText(group.position),
                 group.position);
     }
 

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -60,6 +61,9 @@ public final class ClientMemory {
     public final ReadLane search;
     public final ReadLane liveLog;
     public final ReadLane tier;
+
+    /** Number of clients that were disconnected for their memory. */
+    public final LongAdder disconnects = new LongAdder();
 
     private final long bytesMax;
     private final long eventBytes;

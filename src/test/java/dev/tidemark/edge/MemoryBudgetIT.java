@@ -1,6 +1,7 @@
 package dev.tidemark.edge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
@@ -88,6 +89,30 @@ class MemoryBudgetIT {
                 i -> patiently(client -> client.get(
                         "/v1/streams/tails/tail?n=60" + (i % 3 == 0 ? "&filter=%40.mark" : ""), "application/json")));
         assertEquals(Collections.nCopies(30, numbers(10, 70)), tails);
+    }
+
+    @Test
+    void clientsThatStopReadingMakeRoomForOneThatReads() throws Exception {
+        server.fill("stalled", 64, n -> 250_000);
+        String tail = "/v1/streams/stalled/tail?n=64";
+        try (MarkReader first = new MarkReader(server.httpPort(0));
+                MarkReader second = new MarkReader(server.httpPort(0))) {
+            for (MarkReader stalled : List.of(first, second)) {
+                stalled.stallMs = 1;
+                assertThrows(MarkReader.Refused.class, () -> stalled.get(tail, "application/json"));
+            }
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> server.memory().getOrDefault("responses", 0L) > 25 << 20);
+            assertEquals(
+                    numbers(0, 64),
+                    patiently(client -> client.get(tail, "application/json")).call());
+            assertTrue(server.api()
+                    .get("/metrics")
+                    .text()
+                    .lines()
+                    .anyMatch(line -> line.matches("tidemark_client_memory_disconnects_total [12].0")));
+        }
     }
 
     @Test

@@ -89,7 +89,12 @@ class GroupRestartsIT {
             }
             dead.put("{\"on_gap\":\"continue\"}");
             // No take has met the loss of the group "moved" since the start.
-            for (String name : List.of("released", "held", "moved")) {
+            String refusal = redis.line("XREADGROUP GROUP released worker STREAMS s >");
+            assertEquals(
+                    "+OK\r\n",
+                    redis.line(
+                            "XGROUP SETID s released " + RespSocket.ids(refusal).get(0)));
+            for (String name : List.of("held", "moved")) {
                 new GroupAt(api, "s", name).post("move", JsonObject.of("after", cursor));
             }
             for (String name : List.of("released", "dead", "held", "moved")) {

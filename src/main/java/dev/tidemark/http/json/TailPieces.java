@@ -1,8 +1,11 @@
 package dev.tidemark.http.json;
 
+import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 
 /**
@@ -13,15 +16,25 @@ public final class TailPieces {
     /** Size at which a piece is closed. A request on the same event loop waits for one piece. */
     private static final int PIECE_BYTES = 64 << 10;
 
+    /** Bytes after which the memory of the rest is counted again. */
+    private static final int COUNT_BYTES = 1 << 20;
+
     private final Exchange exchange;
-    private final EventIterator run;
+    /** The slices that are left, the one under way first. Those that are written can be freed. */
+    private final Deque<Slice> left;
+
+    private int index;
+    private long uncountedBytes;
+
     private final Accept form;
     private final JsonOut end;
 
     /** @param end written behind the events */
     public TailPieces(Exchange exchange, List<Slice> events, Accept form, JsonOut end) {
         this.exchange = exchange;
-        this.run = new EventIterator(events, false);
+        left = new ArrayDeque<>(events);
+        left.removeIf(Slice::isEmpty);
+        index = left.isEmpty() ? 0 : left.element().from();
         this.form = form;
         this.end = end;
     }
@@ -44,11 +57,16 @@ public final class TailPieces {
         // A piece holds at least one event, however large.
         int bytesMax = Math.max(Math.min(PIECE_BYTES, exchange.pieceBytes() / 2), start.length() + nextBytes());
         JsonOut piece = exchange.buffer((long) bytesMax + end.length()).raw(start.array(), 0, start.length());
-        while (!run.atEnd() && piece.length() + nextBytes() <= bytesMax) {
+        while (!left.isEmpty() && piece.length() + nextBytes() <= bytesMax) {
             addNext(piece);
         }
 
-        if (run.atEnd()) {
+        uncountedBytes += piece.length();
+        if (uncountedBytes >= COUNT_BYTES) {
+            uncountedBytes = 0;
+            exchange.keeps(Pinned.bytes(List.copyOf(left)));
+        }
+        if (left.isEmpty()) {
             exchange.last(form, piece.raw(end.array(), 0, end.length()));
         } else {
             exchange.piece(form, piece, () -> write(new JsonOut(0)));
@@ -57,17 +75,24 @@ public final class TailPieces {
 
     /** Size of the next event with its comma or line feed; 0 if there is none. */
     private int nextBytes() {
-        return run.atEnd() ? 0 : run.chunk().jsonLength(run.index()) + 1;
+        return left.isEmpty() ? 0 : left.element().chunk().jsonLength(index) + 1;
     }
 
     private void addNext(JsonOut piece) {
         if (form == Accept.NDJSON) {
-            EventWriter.line(run.chunk(), run.index(), piece);
-            run.advance();
+            EventWriter.line(left.element().chunk(), index, piece);
+            advance();
         } else {
-            EventWriter.object(run.chunk(), run.index(), piece);
-            run.advance();
-            piece.ascii(run.atEnd() ? "" : ",");
+            EventWriter.object(left.element().chunk(), index, piece);
+            advance();
+            piece.ascii(left.isEmpty() ? "" : ",");
+        }
+    }
+
+    private void advance() {
+        if (++index == left.element().to()) {
+            left.remove();
+            index = left.isEmpty() ? 0 : left.element().from();
         }
     }
 }

@@ -54,7 +54,7 @@ final class GapErrors {
         } else if (repeats) {
             ports.notices().stuckAtGap(at.stream);
         }
-        return fail(ports, at.text(), repeats);
+        return fail(ports, new ErrorReply("GAP " + at.text()), repeats);
     }
 
     /** The same for a group that has stopped at a gap. The group warns by itself. */
@@ -62,13 +62,12 @@ final class GapErrors {
         return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
                 ? fail(
                         ports,
-                        stop.detail(),
+                        ErrorReply.of(stop),
                         ports.notices().countGapError(List.of(answer.client.identity(), stop.detail())))
                 : Future.failedFuture(failure);
     }
 
-    private static Future<Void> fail(CommandPorts ports, String text, boolean repeats) {
-        ErrorReply error = new ErrorReply("GAP " + text);
+    private static Future<Void> fail(CommandPorts ports, ErrorReply error, boolean repeats) {
         if (!repeats) {
             return Future.failedFuture(error);
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.resp.protocol;
 
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
 
 /**
@@ -46,9 +47,15 @@ public final class ErrorReply extends RuntimeException {
             case UNAUTHORIZED -> noAuth();
             case FORBIDDEN -> new ErrorReply("NOPERM " + problem.detail());
             case UNAVAILABLE, OVERLOADED -> new ErrorReply("TRYAGAIN " + problem.detail());
-            case EXPIRED -> new ErrorReply("GAP " + problem.detail());
+            case EXPIRED -> new ErrorReply("GAP " + problem.detail() + wayOn(problem));
             default -> error(problem.detail());
         };
+    }
+
+    /** The position after a gap, as an id of Redis. */
+    private static String wayOn(Problem gap) {
+        Cursor cursor = gap.fields().get("cursor") instanceof String text ? Cursor.parseOrNull(text) : null;
+        return cursor == null ? "" : "; go on after " + cursor.position().entryId();
     }
 
     public String text() {

@@ -130,6 +130,10 @@ public final class ProcessMetrics {
         out.gauge("tidemark_client_memory_waiting", "Requests that wait for memory", clients.waiting());
         out.counter(
                 "tidemark_client_memory_refusals", "Requests that were refused for lack of memory", clients.refusals());
+        out.counter(
+                "tidemark_client_memory_disconnects",
+                "Clients that were disconnected because others needed their memory",
+                clients.disconnects.sum());
     }
 
     private static void memory(Scrape out, String kind, long bytes) {
