@@ -61,6 +61,8 @@ public final class ClientMemory {
     public final ReadLane search;
     public final ReadLane liveLog;
     public final ReadLane tier;
+    /** The same for long lists of ids on their way into a journal, so that no acknowledgement waits for a reader. */
+    public final ReadLane journal;
 
     /** Number of clients that were disconnected for their memory. */
     public final LongAdder disconnects = new LongAdder();
@@ -109,6 +111,7 @@ public final class ClientMemory {
         disk = new ReadLane(bytesMax / 8, false, loops);
         search = new ReadLane(bytesMax / 16, false, loops);
         liveLog = new ReadLane(bytesMax / 8, true, loops);
+        journal = new ReadLane(bytesMax / 8, false, loops);
         tier = new ReadLane(bytesMax / 8, true, loops);
     }
 
@@ -343,9 +346,9 @@ public final class ClientMemory {
         return byUse[use.ordinal()];
     }
 
-    /** Bytes that are reserved for reads from storage. */
+    /** Bytes that are reserved for calls to storage. */
     public long storageBytes() {
-        return disk.bytes() + search.bytes() + liveLog.bytes() + tier.bytes();
+        return disk.bytes() + search.bytes() + liveLog.bytes() + tier.bytes() + journal.bytes();
     }
 
     public synchronized int waiting() {

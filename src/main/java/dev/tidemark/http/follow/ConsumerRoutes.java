@@ -55,7 +55,7 @@ public final class ConsumerRoutes {
 
     /** A take that may wait counts as a subscription. */
     public void take(Exchange exchange, GroupId group) {
-        GroupRequest.collect(exchange, request -> {
+        GroupRequest.collectIds(exchange, request -> {
             Take take = request.take(Math.min(TAKE_BYTES_MAX, options.limits().pageBytesMax()));
             if (stopping) {
                 throw Problem.unavailable(Problem.Stored.NO, STOPPING + "; nothing was stored");
@@ -73,6 +73,7 @@ public final class ConsumerRoutes {
                     limits.unsubscribe(client);
                 }
             });
+            return waiting.acknowledged;
         });
     }
 

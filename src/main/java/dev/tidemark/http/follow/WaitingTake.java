@@ -11,6 +11,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.group.GroupJson;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
 import java.util.List;
 
@@ -25,6 +26,9 @@ final class WaitingTake {
     private final GroupId group;
     private Take take;
     private boolean withdrawn;
+
+    /** Completes when the take keeps no long list of acknowledgements any more. */
+    Future<Void> acknowledged = Future.succeededFuture();
 
     WaitingTake(Exchange exchange, Groups groups, GroupCalls calls, GroupId group, Take take) {
         this.exchange = exchange;
@@ -59,14 +63,17 @@ final class WaitingTake {
 
     /** Many acknowledgements go ahead in a call of their own, because each node on the way keeps a call until its end. */
     private Future<Taken> call() {
-        if (take.waitMs() == 0 || take.ack().size() <= ACKS_KEPT_MAX) {
+        if (take.ack().size() <= ACKS_KEPT_MAX) {
             return groups.take(group, take);
         }
-        Future<Void> acknowledged = groups.settle(group, Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()))
-                .mapEmpty();
+        Promise<Void> stored = Promise.promise();
+        groups.settle(group, Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()))
+                .<Void>mapEmpty()
+                .onComplete(stored);
+        acknowledged = stored.future();
         take = take.withoutAck();
         Future<Taken> taken = groups.take(group, take);
-        return acknowledged.onFailure(failure -> withdraw()).compose(stored -> taken);
+        return acknowledged.onFailure(failure -> withdraw()).compose(done -> taken);
     }
 
     private void answer(Taken taken) {

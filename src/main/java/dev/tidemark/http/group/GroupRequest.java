@@ -16,6 +16,8 @@ import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.RequestTarget;
+import dev.tidemark.runtime.ReadLane;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -28,6 +30,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  * is a bad request that names the field. Null stands for a field's default.
  */
 public final class GroupRequest {
+    private static final int SMALL_BYTES_MAX = 8 << 10;
+    /** Heap of parsed ids, as a multiple of their text. */
+    private static final long PARSED_FACTOR = 8;
+
     /** Has room for the most ids of one call, in their longest form. */
     private static final int BODY_BYTES_MAX = 512 << 10;
 
@@ -55,6 +63,18 @@ public final class GroupRequest {
 
     /** Takes a request's body, which is one JSON object, or empty. */
     public static void collect(Exchange exchange, Consumer<GroupRequest> then) {
+        collectIds(exchange, request -> {
+            then.accept(request);
+            return Future.succeededFuture();
+        });
+    }
+
+    /**
+     * The same for a body that may have many ids. A large one is parsed when there is room for them.
+     *
+     * @param then its result completes when the ids are let go
+     */
+    public static void collectIds(Exchange exchange, Function<GroupRequest, Future<?>> then) {
         String type = exchange.onlyHeader("Content-Type");
         if (type != null && !ContentType.isJson(type)) {
             throw new Problem(
@@ -65,8 +85,16 @@ public final class GroupRequest {
             throw new Problem(Kind.UNSUPPORTED_TYPE, "requests about groups are sent without Content-Encoding");
         }
         exchange.body.collect("body", BODY_BYTES_MAX, (body, share) -> {
-            exchange.body.release();
-            then.accept(of(body));
+            Supplier<Future<Void>> parse = () -> {
+                exchange.body.release();
+                return then.apply(of(body)).<Void>mapEmpty().otherwiseEmpty();
+            };
+            ReadLane lane = exchange.peer.intake.clients().journal;
+            exchange.on(
+                    body.length() <= SMALL_BYTES_MAX
+                            ? parse.get()
+                            : lane.read(PARSED_FACTOR * body.length(), parse, IllegalStateException::new),
+                    parsed -> {});
         });
     }
 

@@ -58,11 +58,11 @@ public final class GroupRoutes {
     }
 
     public void settle(Exchange exchange, GroupId group, Settle.Verb verb) {
-        GroupRequest.collect(
-                exchange,
-                request -> exchange.on(
-                        backend.groups().settle(group, request.settle(verb)),
-                        settled -> exchange.json(200, GroupJson.settled("{", settled, request))));
+        GroupRequest.collectIds(exchange, request -> {
+            var settling = backend.groups().settle(group, request.settle(verb));
+            exchange.on(settling, settled -> exchange.json(200, GroupJson.settled("{", settled, request)));
+            return settling;
+        });
     }
 
     public void pending(Exchange exchange, GroupId group) {
