@@ -74,7 +74,13 @@ public record JournalDirectory(StreamDirectory streams) {
         List<Future<Void>> deletions = owners().stream()
                 .filter(name -> streams.find(name) == null && !mayReturn.test(name))
                 .map(name -> streams.changes.<Void>run(
-                        name, () -> streams.find(name) == null ? deleteOf(name) : Future.succeededFuture()))
+                        name,
+                        () -> streams.find(name) == null
+                                ? deleteOf(name)
+                                        .onSuccess(deleted -> LOG.info(
+                                                "the groups of stream '{}' are deleted, because the stream is gone",
+                                                name))
+                                : Future.succeededFuture()))
                 .toList();
         return Future.join(deletions).onFailure(failure -> streams.mayHaveStrayJournals.set(true));
     }

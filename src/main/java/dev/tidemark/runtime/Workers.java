@@ -12,6 +12,11 @@ public interface Workers {
     /** Calls {@code blocking} on a worker. Several calls may run at once. The future completes on the caller's context. */
     <T> Future<T> call(Callable<T> blocking);
 
+    /** True for a stand-in whose calls wait and then fail, so that they need no memory. */
+    default boolean onlyWaits() {
+        return false;
+    }
+
     /** The workers of a pool. Calls fail with {@link Problem.Kind#UNAVAILABLE} once the pool is closed, as it is when the server stops. */
     static Workers of(WorkerExecutor pool) {
         return new Workers() {

@@ -1,5 +1,6 @@
 package dev.tidemark.server;
 
+import com.google.errorprone.annotations.Keep;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.cluster.ClusterFormat;
 import dev.tidemark.cluster.ClusterIdentity;
@@ -34,6 +35,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
@@ -41,6 +43,7 @@ import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
 import dev.tidemark.shard.FormatMarks;
+import dev.tidemark.shard.ReadPools;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.spread.ClusterWrites;
 import dev.tidemark.spread.SpreadMap;
@@ -55,6 +58,7 @@ import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -78,6 +82,10 @@ final class ClusterNode extends Service {
 
     private final ClusterFormat format;
     private final LocalShards shards;
+
+    @Keep // Vert.x closes a pool that nobody refers to
+    private final List<Workers> readPools;
+
     /** Brings the steps of a stop back from the heartbeat's thread. */
     private final CallerContext callers;
 
@@ -94,6 +102,7 @@ final class ClusterNode extends Service {
                 configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
         shards = new NodeShards(vertx, configuration, clock).newHost(new FormatMarks(vertx, format));
         callers = CallerContext.of(vertx);
+        readPools = ReadPools.open(vertx);
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
         steps.undoBy(shards::close);
 

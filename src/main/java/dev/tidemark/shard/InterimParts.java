@@ -68,6 +68,11 @@ public final class InterimParts implements Folds, Workers {
         });
     }
 
+    @Override
+    public boolean onlyWaits() {
+        return true;
+    }
+
     void release() {
         held.forEach(Promise::tryComplete);
     }

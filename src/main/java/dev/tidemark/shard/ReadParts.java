@@ -15,13 +15,9 @@ import java.util.function.ToLongFunction;
 /** Puts a shard's reads together: their workers, and the archive that each stream is read from. */
 record ReadParts(Shard shard) {
 
-    private static final int READ_WORKERS = 8;
-    /** Searches may take half of the cores. */
-    private static final int SEARCH_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-
     StreamReads reads(
             ManagedLiveLog managed, ToLongFunction<LiveStream> behind, long tailTimeoutMs, ClientMemory memory) {
-        Workers workers = Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
+        Workers workers = ReadPools.reads(shard.vertx);
         return new StreamReads(
                 new StreamReads.Ports(
                         shard.streams,
@@ -29,7 +25,7 @@ record ReadParts(Shard shard) {
                         managed,
                         workers,
                         shard.tier == null ? Objects.requireNonNullElse(shard.interim, workers) : shard.tier.reads,
-                        Workers.of(shard.vertx.createSharedWorkerExecutor("tidemark-search", SEARCH_WORKERS)),
+                        ReadPools.searches(shard.vertx),
                         shard.keepers,
                         tailTimeoutMs,
                         new VertxLoops(shard.vertx),

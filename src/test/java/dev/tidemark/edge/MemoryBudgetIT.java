@@ -150,7 +150,7 @@ class MemoryBudgetIT {
                         "ack",
                         Collections.nCopies(10_000, Api.ids(group.take(1)).get(0)))
                 .encode();
-        int takes = Integer.getInteger("tidemark.takes", 20);
+        int takes = 20;
         List<Socket> waiting = new ArrayList<>();
         try {
             for (int i = 0; i < takes; i++) {
@@ -172,6 +172,11 @@ class MemoryBudgetIT {
                 client.close();
             }
         }
+        int crowd = Integer.getInteger("tidemark.takes", takes);
+        String atOnce = crowd > takes ? body : body.replace("30s", "0s");
+        assertEquals(
+                Collections.nCopies(crowd, List.of()),
+                SmallHeap.together(crowd, i -> patiently(client -> client.post(group.path() + "/take", atOnce))));
     }
 
     private static long liveObjects(String type) throws IOException {

@@ -288,6 +288,9 @@ public class StreamSource {
     }
 
     private Future<ArchivePage> page(boolean far, long bytes, Callable<ArchivePage> read) {
+        if (far && farWorkers.onlyWaits()) {
+            return on(true, read).map(this::besidesStart);
+        }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
         return lane.read(
                         bytes,

@@ -163,7 +163,7 @@ public final class TierSync {
         trialAtNs = reachedNs;
         // Pools of the same name are one, and the shards of a node must not wait for each other.
         uploads = Workers.of(TierStart.pool(vertx, "tidemark-tier-" + data.id().substring(0, 8), 1));
-        reads = Workers.of(TierStart.pool(vertx, "tidemark-tier-read", READ_WORKERS));
+        reads = readWorkers(vertx);
     }
 
     /** The archives that are copied. */
@@ -396,5 +396,10 @@ public final class TierSync {
             }
             return this;
         });
+    }
+
+    /** The workers for reads, which all shards share. */
+    public static Workers readWorkers(Vertx vertx) {
+        return Workers.of(TierStart.pool(vertx, "tidemark-tier-read", READ_WORKERS));
     }
 }
