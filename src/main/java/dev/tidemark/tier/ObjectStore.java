@@ -89,4 +89,7 @@ public interface ObjectStore {
 
     /** Removes an object; no error if there is none. */
     void delete(String name) throws IOException;
+
+    /** Does the local work before a first request, which takes seconds on a busy machine. That request reports any failure. */
+    default void prepare() {}
 }

@@ -70,6 +70,15 @@ final class S3Store implements ObjectStore {
         this.silenceMax = silenceMax;
     }
 
+    @Override
+    public void prepare() {
+        try {
+            var unused = client();
+        } catch (RuntimeException metAgainByTheFirstRequest) {
+            // The request names the cause.
+        }
+    }
+
     private S3Client client() {
         return CLIENTS.computeIfAbsent(
                 url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + silenceMax, service -> newClient());

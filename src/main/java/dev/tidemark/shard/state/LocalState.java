@@ -139,6 +139,9 @@ public final class LocalState implements ShardState {
                             && Disk.entries(data.archive()).isEmpty();
                     if (isNew) {
                         TierStart.fill(tier.url(), options.streams().defaults(), data);
+                    } else {
+                        // The time-out below is for a tier that is unreachable, not for a slow start of its client.
+                        tier.url().open().prepare();
                     }
                     return isNew;
                 })
