@@ -40,7 +40,9 @@ final class NodeConnections {
     final ShardMap shards;
     final Clock clock;
     private final ForwardedHeaders headers;
-    private final HttpClient requests;
+    private final HttpClient reads;
+    /** Client for requests that can't be repeated. They must not get a connection that a stalled reader has left unusable. */
+    private final HttpClient writes;
 
     /** Client for answers that never end. A pool looks through all its connections for a free one, so these would slow down the others. */
     private final HttpClient followers;
@@ -63,14 +65,16 @@ final class NodeConnections {
                 .setKeepAliveTimeout((int) Math.max(1, idleMs / 2_000));
         trust.apply(options);
         PoolOptions pool = new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX);
-        requests = vertx.createHttpClient(options, pool);
+        reads = vertx.createHttpClient(options, pool);
+        writes = vertx.createHttpClient(options, pool);
         followers = vertx.createHttpClient(new HttpClientOptions(options).setReceiveBufferSize(PIECE_BYTES), pool);
     }
 
     /** Makes a client's request ready to be sent to a node. If this fails, nothing was sent. */
     Future<HttpClientRequest> prepare(Exchange exchange, String url, boolean follows) {
         Way way = ways.computeIfAbsent(url, to -> new Way(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
-        return (follows ? followers : requests).request(way.address).andThen((onward, failure) -> {
+        HttpClient client = follows ? followers : exchange.onlyReads() ? reads : writes;
+        return client.request(way.address).andThen((onward, failure) -> {
             if (failure != null) {
                 // Other failures, such as a lack of sockets here or an expired certificate, aren't signs of death.
                 if (failure instanceof ConnectException
