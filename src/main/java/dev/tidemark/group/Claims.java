@@ -37,7 +37,7 @@ final class Claims {
             var unused = verbs.meet(claim.consumer());
         }
         List<Position> ids = candidates();
-        return ledger.withPage(0, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
+        return ledger.withPage(0, false, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
                 .compose(found -> ledger.has(group)
                         ? ledger.answer(decide(ids, found, handed))
                         : ledger.journal

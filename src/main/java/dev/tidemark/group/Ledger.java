@@ -132,12 +132,13 @@ final class Ledger {
      * Runs a read of the stream when there is room for a page.
      *
      * @param keptBytes heap that the reader keeps meanwhile
+     * @param patient true to wait without a limit
      */
-    <T> Future<T> withPage(long keptBytes, Function<Lease, Future<T>> read) {
+    <T> Future<T> withPage(long keptBytes, boolean patient, Function<Lease, Future<T>> read) {
         ClientMemory memory = ports.memory();
         return memory.with(
                 new ClientMemory.Demand(
-                        MemoryUse.TAKES, memory.pageBytes(Feed.PAGE_BYTES, source.members()), keptBytes, false),
+                        MemoryUse.TAKES, memory.pageBytes(Feed.PAGE_BYTES, source.members()), keptBytes, patient),
                 read);
     }
 

@@ -263,7 +263,7 @@ final class Takes {
         boolean unfetched =
                 !offer.due().isEmpty() && !fetched.containsKey(offer.due().get(0).id);
         if (take.max() > 0 && unfetched) {
-            return away == null ? read(page -> fetch(offer, take, page)) : nothing(next, away);
+            return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
         }
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
@@ -272,7 +272,7 @@ final class Takes {
         if (room > 0 && away == null && needsPage(next, ahead, room, hasNews)) {
             place(next, ahead, PLACE_MS);
             long asked = ask;
-            return read(page -> ahead.read(asked));
+            return read(take, page -> ahead.read(asked));
         }
         Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && untold.isEmpty() ? ahead.gapAhead() : null;
         if (stop != null) {
@@ -389,15 +389,17 @@ final class Takes {
     }
 
     /** Only the first read of a turn may go on at once, so that a long search doesn't hold the event loop. */
-    private Turn read(Function<Lease, Future<Void>> read) {
+    private Turn read(Take take, Function<Lease, Future<Void>> read) {
         long asked = ask;
         reads++;
         countPages();
-        Future<Void> noted = ledger.withPage(readAhead.bytes(), read).andThen(done -> {
-            countPages();
-            failure = done.cause();
-            failedAsk = asked;
-        });
+        // A socket's take keeps its place in the queue, as a subscription does.
+        Future<Void> noted = ledger.withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
+                .andThen(done -> {
+                    countPages();
+                    failure = done.cause();
+                    failedAsk = asked;
+                });
         if (noted.isComplete() && mayGoOn) {
             mayGoOn = false;
             return Turn.AGAIN;

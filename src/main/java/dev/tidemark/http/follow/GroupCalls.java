@@ -78,7 +78,9 @@ final class GroupCalls {
 
         private void failed(Throwable failure) {
             long nowNs = clock.monotonicNs();
-            failedNs = hasFailed ? failedNs : nowNs;
+            // A server that is only busy will get to the call.
+            boolean busy = failure instanceof Problem refusal && refusal.kind() == Problem.Kind.OVERLOADED;
+            failedNs = hasFailed && !busy ? failedNs : nowNs;
             hasFailed = true;
             if (failure instanceof Problem problem && problem.kind().retryable() && nowNs - failedNs < PATIENCE_NS) {
                 repeats.add(() -> runIfWanted(failure));
