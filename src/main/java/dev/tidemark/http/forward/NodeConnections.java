@@ -15,6 +15,7 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.impl.ConnectionBase;
+import io.vertx.core.net.impl.VertxConnection;
 import java.net.ConnectException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -41,7 +42,7 @@ final class NodeConnections {
     final Clock clock;
     private final ForwardedHeaders headers;
     private final HttpClient reads;
-    /** Client for requests that can't be repeated. They must not get a connection that a stalled reader has left unusable. */
+    /** Client for requests that can't be repeated. They share no connection with a read, which is closed when its client leaves. */
     private final HttpClient writes;
 
     /** Client for answers that never end. A pool looks through all its connections for a free one, so these would slow down the others. */
@@ -84,6 +85,8 @@ final class NodeConnections {
                 return;
             }
             note(way, onward.connection());
+            // A response that ended while its client was behind may have left the pooled connection paused.
+            ((VertxConnection) onward.connection()).doResume();
             onward.setMethod(exchange.request.method())
                     .setURI(exchange.target.inAscii())
                     .exceptionHandler(NodeConnections::broke);
