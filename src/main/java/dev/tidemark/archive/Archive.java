@@ -85,7 +85,7 @@ public final class Archive implements AutoCloseable {
         this(root, limits, OPEN_MAX, Disk.REAL, wallMs);
     }
 
-    Archive(Path root, Limits limits, int openMax, Disk disk, LongSupplier wallMs) {
+    public Archive(Path root, Limits limits, int openMax, Disk disk, LongSupplier wallMs) {
         registerWithJvm();
         this.root = root;
         directory = new KnownDirectory(root, null);

@@ -45,10 +45,16 @@ public final class StreamRecords {
     private static final int READERS = 6;
 
     private final Path root;
+    private final Disk disk;
     private final KnownDirectory directory;
 
     /** @param root {@code <data>/archive} */
     public StreamRecords(Path root) {
+        this(root, Disk.REAL);
+    }
+
+    public StreamRecords(Path root, Disk disk) {
+        this.disk = disk;
         this.root = root;
         directory = new KnownDirectory(root, null);
         if (Files.isDirectory(root)) {
@@ -252,7 +258,7 @@ public final class StreamRecords {
 
     /** Refuses a new stream if folders would take the room that deletions need. */
     public void throwIfFull() {
-        if (Files.isDirectory(root) && Disk.REAL.usableBytes(root) < DiskReserve.FOLDER_BYTES) {
+        if (Files.isDirectory(root) && disk.usableBytes(root) < DiskReserve.FOLDER_BYTES) {
             throw DiskReserve.refusal(DiskReserve.FOLDER_BYTES, root.toString());
         }
     }

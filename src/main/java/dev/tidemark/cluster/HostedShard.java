@@ -2,39 +2,33 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.keeper.MemoryPool;
-import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.DataLock;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.TakeOver;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster's shard on this node, under one epoch: from its preparation to its stop. Clients reach it through the ports of the node. */
 public final class HostedShard {
-    private final Vertx vertx;
+    private final Machine machine;
     private final ShardOptions options;
-    private final MemoryPool memory;
-    private final Clock clock;
+
     private final StartSteps steps;
     private final TakeOver takeOver;
 
     private volatile @Nullable DataDirectory locked;
     private volatile @Nullable Shard running;
 
-    /** @param memory shared by the shards of the node */
-    public HostedShard(Vertx vertx, ShardOptions options, long epoch, MemoryPool memory, Clock clock) {
-        this.vertx = vertx;
+    public HostedShard(Machine machine, ShardOptions options, long epoch) {
+        this.machine = machine;
         this.options = options;
-        this.memory = memory;
-        this.clock = clock;
-        steps = new StartSteps(vertx);
-        takeOver = new TakeOver(vertx, options, epoch, steps, clock);
+        steps = new StartSteps(machine.vertx());
+        takeOver = new TakeOver(machine, options, epoch, steps);
     }
 
     /** Does all of the start that others don't see. Neither start nor stop may begin before this has ended. */
@@ -55,7 +49,7 @@ public final class HostedShard {
     /** See {@link ShardHost#start}. */
     public Future<Void> start(boolean doubted, FormatGate formats) {
         return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
-                .compose(state -> Shard.start(vertx, options, state, memory, steps, clock))
+                .compose(state -> Shard.start(machine, options, state, steps))
                 .map(shard -> {
                     running = shard;
                     shard.beginWork();
@@ -73,7 +67,7 @@ public final class HostedShard {
         DataDirectory held = locked;
         return held != null
                 ? Future.succeededFuture(held)
-                : DataLock.take(vertx, options.data(), false, steps).onSuccess(data -> locked = data);
+                : DataLock.take(machine.vertx(), options.data(), false, steps).onSuccess(data -> locked = data);
     }
 
     /** A number that changes while the start makes progress. Any thread. */

@@ -10,6 +10,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.InterimParts;
 import dev.tidemark.shard.LastOwner;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.spread.LocalMembers;
@@ -64,7 +65,7 @@ public final class LocalShards implements ShardHost {
     private final Vertx vertx;
     private final Settings settings;
     private final FormatGate formats;
-    private final MemoryPool memory;
+    private final Machine machine;
     private final Clock clock;
 
     private final ShardDirectories directories;
@@ -93,13 +94,12 @@ public final class LocalShards implements ShardHost {
      * @param data the directory of the node
      * @param count number of shards in the cluster
      */
-    public LocalShards(
-            Vertx vertx, Path data, int count, Settings settings, FormatGate formats, MemoryPool memory, Clock clock) {
-        this.memory = memory;
+    public LocalShards(Machine machine, Path data, int count, Settings settings, FormatGate formats) {
+        this.machine = machine;
         this.formats = formats;
-        this.vertx = vertx;
+        vertx = machine.vertx();
         this.settings = settings;
-        this.clock = clock;
+        clock = machine.clock();
         directories = new ShardDirectories(vertx, data, count, settings, this::isUsed, clock);
     }
 
@@ -125,7 +125,7 @@ public final class LocalShards implements ShardHost {
         Deployed(ShardOptions options, long epoch) {
             this.epoch = epoch;
             data = options.data();
-            server = new HostedShard(LocalShards.this.vertx, options, epoch, memory, clock);
+            server = new HostedShard(machine, options, epoch);
         }
 
         /** Calls the server inside its deployment. The answer comes on the caller's context. */
@@ -143,7 +143,11 @@ public final class LocalShards implements ShardHost {
 
     /** The memory that the shards share with the rest of the node. */
     public MemoryPool memory() {
-        return memory;
+        return machine.memory();
+    }
+
+    public Machine machine() {
+        return machine;
     }
 
     public Map<Integer, Backend> served() {

@@ -45,7 +45,14 @@ final class ShardDirectories {
         this.isUsed = isUsed;
         this.clock = clock;
         sweepAtNs = clock.monotonicNs();
-        disk = new DiskWatch(data, data, new ArchiveTroubles(), null, () -> 0, (bytes, why) -> {}, DiskWatch.Space::of);
+        disk = new DiskWatch(
+                data,
+                data,
+                new ArchiveTroubles(),
+                null,
+                () -> 0,
+                (bytes, why) -> {},
+                directory -> DiskWatch.Space.of(Disk.REAL, directory));
     }
 
     /** See {@link ShardHost#trouble}. */

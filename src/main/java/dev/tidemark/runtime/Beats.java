@@ -26,7 +26,7 @@ public final class Beats {
                 there.dispatch(due -> task.run());
             }
         };
-        long inNs = periodNs - Math.floorMod(Clock.system().monotonicNs(), periodNs);
+        long inNs = periodNs - Math.floorMod(there.nettyEventLoop().ticker().nanoTime(), periodNs);
         var timer = there.nettyEventLoop().schedule(unlessEnded, inNs, TimeUnit.NANOSECONDS);
         return () -> timer.cancel(false);
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.runtime;
 
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
@@ -13,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class VertxLoops implements EventLoop.Current {
     private final Vertx vertx;
     /** No thread local: the threads would keep the loops of every shard that was ever here. */
-    private final Map<Thread, EventLoop> loops = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, EventLoop> loops = new ConcurrentHashMap<>();
 
     public VertxLoops(Vertx vertx) {
         this.vertx = vertx;
@@ -25,7 +26,7 @@ public final class VertxLoops implements EventLoop.Current {
         if (!Context.isOnEventLoopThread()) {
             throw new IllegalStateException("this is done on an event loop, not on " + Thread.currentThread());
         }
-        return loops.computeIfAbsent(Thread.currentThread(), this::here);
+        return loops.computeIfAbsent(((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop(), this::here);
     }
 
     /**
@@ -58,13 +59,13 @@ public final class VertxLoops implements EventLoop.Current {
         };
     }
 
-    private EventLoop here(Thread thread) {
+    private EventLoop here(EventExecutor thread) {
         Context context = vertx.getOrCreateContext();
 
         return new EventLoop() {
             @Override
             public void post(Runnable task) {
-                if (Thread.currentThread() != thread) {
+                if (!thread.inEventLoop()) {
                     context.runOnContext(v -> task.run());
                 } else {
                     inTurn(context, task);

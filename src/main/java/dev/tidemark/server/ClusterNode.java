@@ -102,7 +102,7 @@ final class ClusterNode extends Service {
                 configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
         shards = new NodeShards(vertx, configuration, clock).newHost(new FormatMarks(vertx, format));
         callers = CallerContext.of(vertx);
-        readPools = ReadPools.open(vertx);
+        readPools = ReadPools.open(shards.machine());
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
         steps.undoBy(shards::close);
 
@@ -194,7 +194,11 @@ final class ClusterNode extends Service {
                         configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                         address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")"))
                 .compose(ours -> inTier(() -> new ClusterIdentity(
-                        TierStart.tryStore(tier, UUID.randomUUID().toString(), configuration.get(ConfigurationKey.DATA))
+                        TierStart.tryStore(
+                                        tier,
+                                        tier.open(),
+                                        UUID.randomUUID().toString(),
+                                        configuration.get(ConfigurationKey.DATA))
                                 .open(),
                         ours,
                         configuration.start().takePrefix())))

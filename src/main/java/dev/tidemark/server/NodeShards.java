@@ -11,6 +11,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -20,13 +21,12 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock) impleme
     /** The host for them. */
     LocalShards newHost(FormatGate formats) {
         return new LocalShards(
-                vertx,
+                new RealMachine(
+                        vertx, clock, new MemoryPool(ClientMemory.ofHeap(vertx, configuration.limits(), clock))),
                 configuration.get(ConfigurationKey.DATA),
                 configuration.get(ConfigurationKey.CLUSTER_SHARDS),
                 this,
-                formats,
-                new MemoryPool(ClientMemory.ofHeap(vertx, configuration.limits(), clock)),
-                clock);
+                formats);
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ShardSettings;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -87,7 +88,9 @@ final class ShardWarmUp {
     private Future<Void> runFrom(int time) {
         long epoch = clock.wallMs();
         HostedShard shard = new HostedShard(
-                vertx, new ShardSettings(configuration).ofWarmUp(name, epoch), epoch, new MemoryPool(), clock);
+                new RealMachine(vertx, clock, new MemoryPool()),
+                new ShardSettings(configuration).ofWarmUp(name, epoch),
+                epoch);
         return (time == 1 ? Future.succeededFuture() : shard.prepare())
                 .transform(prepared -> shard.start(false, format -> Future.succeededFuture()))
                 .compose(started -> listen(new NodeShards(vertx, configuration, clock), shard))

@@ -13,6 +13,8 @@ import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.server.health.HeapReturn;
 import dev.tidemark.server.health.ProcessMetrics;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.LocalState;
@@ -36,9 +38,10 @@ final class SingleServer extends Service {
     @Override
     Future<Void> startIn(DataDirectory data) {
         ShardOptions options = new ShardSettings(configuration).ofServer();
+        Machine machine = new RealMachine(vertx, clock, new MemoryPool(clients));
         return vertx.executeBlocking(this::newEdges)
-                .compose(edges -> LocalState.open(vertx, options, data, steps, clock)
-                        .compose(state -> Shard.start(vertx, options, state, new MemoryPool(clients), steps, clock)
+                .compose(edges -> LocalState.open(machine, options, data, steps)
+                        .compose(state -> Shard.start(machine, options, state, steps)
                                 .compose(shard -> serve(
                                         shard, edges, state.found().listing().streams()))));
     }

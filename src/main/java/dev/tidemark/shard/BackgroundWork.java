@@ -8,9 +8,9 @@ import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.Orphans;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.JournalDirectory;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.process.ChildRedis;
 import dev.tidemark.livelog.process.Scrubbing;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.Beats;
@@ -132,7 +132,7 @@ final class BackgroundWork implements Orphans.Ports {
                         () -> awaited(tier.sweepTombstones(eraseWithinMs)));
             }
         }
-        RedisLiveLog liveLog = found.live().liveLog();
+        LiveLog liveLog = found.live().liveLog();
         List<LiveStream> known = List.copyOf(streams);
         vertx.setTimer(ORPHANS_MS, timer -> new Orphans(liveLog, liveLog, this, clock).lookAt(known));
         for (StreamRecord deleted : found.listing().unfinished()) {

@@ -6,7 +6,6 @@ import dev.tidemark.event.StoredFormat;
 import io.vertx.core.Context;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +21,7 @@ final class BlockGate {
     /** Longest wait of a fold for the first try. */
     private static final long WAIT_MS = 1_000;
 
+    private final Machine machine;
     private final Context context;
     private final FormatGate formats;
     private final AtomicBoolean asked = new AtomicBoolean();
@@ -31,7 +31,8 @@ final class BlockGate {
     private boolean told;
 
     /** @param context an event loop, because a fold's own thread may be waiting */
-    BlockGate(Context context, FormatGate formats) {
+    BlockGate(Machine machine, Context context, FormatGate formats) {
+        this.machine = machine;
         this.context = context;
         this.formats = formats;
     }
@@ -47,7 +48,7 @@ final class BlockGate {
     /** Waits a little for the first try, so that the first fold of a server has blocks too. */
     boolean isOpenSoon() {
         try {
-            if (!isOpen() && !tried.await(WAIT_MS, TimeUnit.MILLISECONDS)) {
+            if (!isOpen() && !machine.await(tried, WAIT_MS)) {
                 tried.countDown();
             }
         } catch (InterruptedException e) {

@@ -1,7 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.livelog.LiveLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +23,7 @@ public record BlockUse(boolean inArchive, String pack, boolean ownRedis) {
      *
      * @param hasBegun true if the data has that format already, so that the first batch needn't ask
      */
-    void apply(BlockGate gate, boolean hasBegun, Archive archive, RedisLiveLog liveLog) {
+    void apply(BlockGate gate, boolean hasBegun, Archive archive, LiveLog liveLog) {
         if (!inArchive) {
             return;
         }

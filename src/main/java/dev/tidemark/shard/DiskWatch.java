@@ -1,6 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.event.Limits;
 import dev.tidemark.http.Health.Status;
@@ -92,12 +93,12 @@ public final class DiskWatch {
          *
          * @throws NoSuchFileException if there is no such directory
          */
-        public static Space of(Path directory) throws NoSuchFileException {
+        public static Space of(Disk disk, Path directory) throws NoSuchFileException {
             File file = directory.toFile();
             if (!file.isDirectory()) {
                 throw new NoSuchFileException(directory.toString());
             }
-            return new Space(file.getUsableSpace(), file.getTotalSpace());
+            return new Space(disk.usableBytes(directory), file.getTotalSpace());
         }
     }
 

@@ -25,7 +25,7 @@ record ReadParts(Shard shard) {
                         managed,
                         workers,
                         shard.tier == null ? Objects.requireNonNullElse(shard.interim, workers) : shard.tier.reads,
-                        ReadPools.searches(shard.vertx),
+                        ReadPools.searches(shard.machine),
                         shard.keepers,
                         tailTimeoutMs,
                         new VertxLoops(shard.vertx),

@@ -23,8 +23,8 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.ManagedLiveLog;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
@@ -60,7 +60,6 @@ import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.VertxInternal;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,29 +80,16 @@ public final class Shard {
     public static final List<Class<?>> CALLS =
             List.of(ShardReads.class, MemberCalls.class, ArchiveCalls.class, Groups.class, WriteCalls.class);
 
-    /** Number of large bodies that are parsed at the same time. Limited, so that processors are left for the event loops. */
-    private static final int PARSE_WORKERS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-
-    /**
-     * Number of lanes for folding. A small fold mostly waits for the disk, so several lanes help even on one processor. Each lane may hold
-     * some slices, so a small heap has fewer.
-     */
-    private static final int FOLD_LANES =
-            Math.toIntExact(Math.max(2, Math.min(4, Runtime.getRuntime().maxMemory() / (128 << 20))));
-
-    /** The same for a single server with a shared queue, where all lanes wait for one force. */
-    private static final int YOUNG_FOLD_LANES =
-            Math.toIntExact(Math.max(2, Math.min(16, Runtime.getRuntime().maxMemory() / (64 << 20))));
-
     final Archiving archiving = new Archiving(this);
     public final Retelling retelling = new Retelling(this);
+    final Machine machine;
     final Vertx vertx;
     private final ShardOptions options;
     final ShardState state;
     final StartSteps steps;
     final Clock clock;
     final ShardIds ids;
-    final RedisLiveLog liveLog;
+    final LiveLog liveLog;
 
     final KeeperGroup keepers;
     final @Nullable TierSync tier;
@@ -138,31 +124,24 @@ public final class Shard {
 
     /**
      * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
-     *
-     * @param memory shared with the other shards of the process
      */
-    public static Future<Shard> start(
-            Vertx vertx, ShardOptions options, ShardState state, MemoryPool memory, StartSteps steps, Clock clock) {
-        return vertx.executeBlocking(() -> new ShardIds(vertx, state, options.tier() != null, steps, clock))
+    public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
+        return machine.vertx()
+                .executeBlocking(() -> new ShardIds(machine, state, options.tier() != null, steps))
                 .compose(steps::unlessStopping)
                 .map(steps.next("starting the streams"))
-                .compose(ids -> new Shard(vertx, options, state, ids, memory, steps, clock).deploy());
+                .compose(ids -> new Shard(machine, options, state, ids, steps).deploy());
     }
 
-    private Shard(
-            Vertx vertx,
-            ShardOptions options,
-            ShardState state,
-            ShardIds ids,
-            MemoryPool memory,
-            StartSteps steps,
-            Clock clock) {
-        this.vertx = vertx;
+    private Shard(Machine machine, ShardOptions options, ShardState state, ShardIds ids, StartSteps steps) {
+        this.machine = machine;
+        vertx = machine.vertx();
         this.options = options;
         this.state = state;
         this.ids = ids;
         this.steps = steps;
-        this.clock = clock;
+        clock = machine.clock();
+        MemoryPool memory = machine.memory();
         ShardState.Found found = state.found();
         CallerContext callers = CallerContext.of(vertx);
         liveLog = found.live().liveLog();
@@ -172,7 +151,7 @@ public final class Shard {
         loop = ((VertxInternal) vertx).createEventLoopContext();
         options.blocks()
                 .apply(
-                        new BlockGate(loop, state.formats()),
+                        new BlockGate(machine, loop, state.formats()),
                         found.data().format() >= StoredFormat.BLOCKS,
                         found.archive(),
                         liveLog);
@@ -195,7 +174,14 @@ public final class Shard {
             ends = null;
         } else {
             tier = new TierSync(
-                    vertx, ofTier, found.data(), found.tierOwner(), options.shards(), new TierPorts(this), clock);
+                    vertx,
+                    ofTier,
+                    machine.store(ofTier.url()),
+                    found.data(),
+                    found.tierOwner(),
+                    options.shards(),
+                    new TierPorts(this),
+                    clock);
             ends = state.epoch() == 0
                     ? null
                     : new EndNotes(liveLog.ends(), state.epoch(), new EndPorts(this, tier), callers);
@@ -212,7 +198,7 @@ public final class Shard {
         fold = FoldWorkers.over(
                 new FoldPorts(keepers, managed, managed, this::archive, pressure, trimmable, rules.prunable(), clock),
                 callers,
-                young.exist() && options.shards() == 1 ? YOUNG_FOLD_LANES : FOLD_LANES);
+                foldLanes());
         folders = new ArchiveStreamStore(found.archive(), found.records(), managed, fold, ids::creating, this::removed);
         store = new StreamStore(young.queue(), folders, managed, fold, this::leftRedis, callers);
         sources = new AdoptedSources(
@@ -224,7 +210,7 @@ public final class Shard {
                 options.streams().rules(),
                 ids.ids.lossMark(),
                 clock,
-                new SecureRandom(),
+                machine.random(),
                 callers);
         streams = directory(callers);
         if (young.exist()) {
@@ -239,7 +225,7 @@ public final class Shard {
                 interim == null ? fold : interim,
                 pressure,
                 rules,
-                liveLog.replicas::areMissing,
+                liveLog.replicas()::areMissing,
                 this::redisMemory,
                 clock,
                 options.foldMaxLagMs());
@@ -268,7 +254,7 @@ public final class Shard {
                 found.live().appendOnlyFile(),
                 () -> pressure.usage().usedBytes(),
                 keepers::diskRoom,
-                DiskWatch.Space::of);
+                directory -> DiskWatch.Space.of(machine.disk(), directory));
         background = new BackgroundWork(
                 vertx,
                 found,
@@ -281,6 +267,17 @@ public final class Shard {
                 steps::areStopping);
         lastFold = new LastFold(
                 vertx, found, streams.view(), keepers, fold, store, ids, tier == null ? null : tier.newStop(), clock);
+    }
+
+    /**
+     * A small fold mostly waits for the disk, so several lanes help even on one core. A single server with a shared queue has more, because
+     * all its lanes wait for one force. Each lane may hold some slices, so a small heap has fewer.
+     */
+    private int foldLanes() {
+        long lanes = young.exist() && options.shards() == 1
+                ? Math.min(16, machine.heapBytes() / (64 << 20))
+                : Math.min(4, machine.heapBytes() / (128 << 20));
+        return Math.toIntExact(Math.max(2, lanes));
     }
 
     private StreamDirectory directory(CallerContext callers) {
@@ -417,7 +414,9 @@ public final class Shard {
     }
 
     Backend backend(Health health, Streams directory, Appends appends) {
-        Workers parsing = Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", PARSE_WORKERS));
+        // Half of the cores are left for the event loops.
+        Workers parsing =
+                Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", Math.max(1, machine.cores() / 2)));
         StreamIngest ingest = new StreamIngest(
                 directory, appends, archiving::archived, options.limits(), parsing, new VertxLoops(vertx));
         return new Backend(ingest, reads, archiving::foldNow, groups, health);

@@ -37,11 +37,12 @@ final class ShardIds {
     final IdReservation ids;
 
     /** Gathers the evidence of what the previous owner left, and reserves new ids. Blocks. */
-    ShardIds(Vertx vertx, ShardState state, boolean hasTier, StartSteps steps, Clock clock) {
-        this.vertx = vertx;
+    ShardIds(Machine machine, ShardState state, boolean hasTier, StartSteps steps) {
+        vertx = machine.vertx();
+        Clock clock = machine.clock();
         this.state = state;
         ShardState.Found found = state.found();
-        acknowledged = found.data().acknowledged();
+        acknowledged = found.data().acknowledged(machine.bootId());
         steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
         file = found.data().reservation();
         archived = Position.max(found.archive().newest(), found.young().newest());
@@ -104,7 +105,7 @@ final class ShardIds {
 
     /** The run id of the Redis whose loss would take acknowledged events. */
     private Future<String> holder() {
-        return state.found().live().liveLog().replicas.haveAll()
+        return state.found().live().liveLog().replicas().haveAll()
                 ? Future.succeededFuture(ReservationFile.REPLICATED)
                 : state.redisRunId();
     }

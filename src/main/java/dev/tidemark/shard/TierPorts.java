@@ -64,7 +64,7 @@ record TierPorts(Shard shard) implements TierSync.Ports {
 
     @Override
     public boolean isPressed() {
-        return shard.pressure.isOn() || shard.liveLog.replicas.areMissing();
+        return shard.pressure.isOn() || shard.liveLog.replicas().areMissing();
     }
 
     @Override

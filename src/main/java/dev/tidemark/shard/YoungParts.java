@@ -19,7 +19,7 @@ import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.Keepers;
 import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifeRound;
 import dev.tidemark.runtime.Clock;
@@ -48,7 +48,7 @@ final class YoungParts implements IdleStreams.Keys {
 
     private final ShardState.Found found;
     private final SharedQueue queue;
-    private final RedisLiveLog liveLog;
+    private final LiveLog liveLog;
     private final Function<KeeperStream, Future<Void>> rests;
     /** Null if there is no queue. */
     private final @Nullable StreamId queueId;

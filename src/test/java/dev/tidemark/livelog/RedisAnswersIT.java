@@ -349,7 +349,7 @@ final class RedisAnswersIT {
             assertEquals(longs(1, 1), ordinals(all()));
             try (RedisProcess replica =
                     RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
-                Awaitility.await().until(() -> strict.log().replicas.trouble().isEmpty());
+                Awaitility.await().until(() -> strict.log().replicas().trouble().isEmpty());
                 await(strict.onLoop(() -> its.append(stripe, List.of(event(2)))));
                 assertEquals(List.of("2"), replica.ask("XLEN", key));
             }

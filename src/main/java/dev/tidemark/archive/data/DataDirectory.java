@@ -289,7 +289,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Number that changes whenever the machine starts anew; 0 if unknown. */
-    private static long boot() {
+    public static long boot() {
         return UUID.fromString(aboutMachine("random/boot_id", new UUID(0, 0).toString()))
                 .getMostSignificantBits();
     }
@@ -337,8 +337,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Opens the file of the newest acknowledged entries; the caller must close it. */
-    public AcknowledgedFile acknowledged() {
-        return AcknowledgedFile.open(path.resolve("acknowledged"), boot());
+    public AcknowledgedFile acknowledged(long bootId) {
+        return AcknowledgedFile.open(path.resolve("acknowledged"), bootId);
     }
 
     /** Gives the lock up. */

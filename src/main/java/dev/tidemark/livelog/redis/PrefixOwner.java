@@ -132,6 +132,11 @@ public final class PrefixOwner {
         return id + " " + token + "/" + claimed + "/" + now + " " + where;
     }
 
+    /** The number of a chosen owner; 0 if nobody chooses. */
+    public long epoch() {
+        return epoch;
+    }
+
     boolean isAlone() {
         return alone;
     }

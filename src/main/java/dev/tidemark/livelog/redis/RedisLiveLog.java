@@ -3,14 +3,12 @@ package dev.tidemark.livelog.redis;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
-import dev.tidemark.livelog.LiveLogAdmin;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.LiveLogPage;
-import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
-import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.livelog.StoredEnds;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.entry.EntryCodec;
@@ -38,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * that a deep read doesn't delay an append. Any thread may call; futures complete on the caller's context. No call waits for a Redis that
  * is away: calls fail within the timeouts, and the next call tries to connect again.
  */
-public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLogAdmin, StripeAppender.Connector {
+public final class RedisLiveLog implements LiveLog {
     private static final long BEAT_MS = 1_000;
     /** Time without an answered beat after which the next owner may be at work. Shorter than the default of {@code cluster.dead_after}. */
     private static final long UNHEARD_NS = 2_000_000_000;
@@ -50,11 +48,9 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
     /** Time for which a connection waits for the claim. After that, the primary is looked up again. */
     private static final long AHEAD_MS = 1_000;
 
-    /** Times of all commands, from the call to Redis's answer. */
-    public final DurationHistogram commandTimes = new DurationHistogram();
+    private final DurationHistogram commandTimes = new DurationHistogram();
 
-    /** The replicas that must have an event before it is acknowledged. */
-    public final Replicas replicas;
+    private final Replicas replicas;
 
     private final Vertx vertx;
     private final RedisSettings settings;
@@ -97,7 +93,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                         settings.readMs(), () -> {}, link -> link.context().succeededFuture(new RedisRanges(link))));
     }
 
-    /** Connects for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. On an event loop. */
+    @Override
     public Future<?> connectAhead() {
         return RedisLink.connect(vertx, settings, settings.readMs(), clock, () -> {})
                 .onSuccess(link -> {
@@ -110,12 +106,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 });
     }
 
-    /**
-     * Checks that this Redis is fit for use, and claims the prefix. Must be called once, before anything else.
-     *
-     * @param takePrefix true to make the prefix ours even if another data directory has it
-     * @return facts about Redis; fails with {@link LiveLogException.Kind#REFUSED} if the prefix isn't ours or Redis isn't fit
-     */
+    @Override
     public Future<RedisFacts> open(boolean takePrefix) {
         RedisLink ready = ahead.getAndSet(null);
         Function<RedisLink, Future<RedisFacts>> claim = link -> claim(link, takePrefix);
@@ -141,29 +132,39 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         });
     }
 
-    /** Lets the connections that are made from now on pack batches, whenever {@code allowed} says so. */
+    @Override
     public void packWhen(BooleanSupplier allowed) {
         mayPack = allowed;
     }
 
-    /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */
+    @Override
     public boolean isAlone() {
         return owner.isAlone();
     }
 
-    /** True if the prefix is lost for good. */
+    @Override
     public boolean isFenced() {
         return owner.isFenced();
     }
 
-    /** True if the prefix is lost for good because Redis came back with the claim of an earlier owner. */
+    @Override
     public boolean isUndone() {
         return owner.isUndone();
     }
 
-    /** The claim that the prefix had before {@link #open}; 0 if there was none. */
+    @Override
     public long claimBefore() {
         return owner.othersClaim();
+    }
+
+    @Override
+    public Replicas replicas() {
+        return replicas;
+    }
+
+    @Override
+    public DurationHistogram commandTimes() {
+        return commandTimes;
     }
 
     private void beat() {
@@ -199,12 +200,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 : Future.succeededFuture(true);
     }
 
-    /** The facts that Redis tells of itself now. The call also shows whether Redis answers. */
+    @Override
     public Future<RedisFacts> facts() {
         return use(shared -> RedisFacts.ask(shared.link));
     }
 
-    /** The facts about Redis's memory now; the others are unknown. */
+    @Override
     public Future<RedisFacts> memory() {
         return use(shared -> RedisFacts.askMemory(shared.link));
     }
@@ -287,7 +288,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(requests);
     }
 
-    /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */
+    @Override
     public Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark) {
         List<Request> positions = new ArrayList<>();
         for (int i = 0; i < stripes && watermark.isAfter(Position.ZERO); i++) {
@@ -297,7 +298,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return create(stream, stripes, description).compose(created -> sendAll(positions));
     }
 
-    /** Gives a stream of one stripe its keys back after {@link #rest}, as if all events up to the watermark had been trimmed. */
+    @Override
     public Future<Void> wake(StreamId stream, String description, Position watermark) {
         StripeId stripe = new StripeId(stream, 0);
         return sendAll(List.of(
@@ -309,7 +310,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                         .arg(description)));
     }
 
-    /** Removes the keys of a stream of one stripe, and its copy in the registry. Its events up to the watermark must be archived. */
+    @Override
     public Future<Void> rest(StreamId stream, Position watermark) {
         List<Request> requests = unregister(stream);
         requests.add(
@@ -317,12 +318,12 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(requests);
     }
 
-    /** Only for a cluster's shard. */
+    @Override
     public StoredEnds ends() {
         return new RedisEnds(this, keys);
     }
 
-    /** The descriptions of all streams, by name. */
+    @Override
     public Future<Map<String, String>> registered() {
         return fields(keys.streams());
     }
@@ -367,7 +368,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return requests;
     }
 
-    /** Removes what Redis has of a prefix that nobody needs any more, once it has no streams. Stop right after that. */
+    @Override
     public Future<Void> forget() {
         return send(Request.cmd(Command.DEL)
                         .arg(keys.owner())
@@ -378,7 +379,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 .mapEmpty();
     }
 
-    /** Waits until the replicas have our claim, if enough are connected. Fails if this primary may have been replaced. */
+    @Override
     public Future<Void> confirmClaim() {
         return use(shared -> {
             RedisLink link = shared.link;
@@ -400,31 +401,32 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
                 : countReplicas(link);
     }
 
-    /** Keeps a text that the next owner of the prefix needs. */
+    @Override
     public Future<Void> reserve(String text) {
         return sendAll(List.of(Request.cmd(Command.SET).arg(keys.reserved()).arg(text)));
     }
 
-    /** The text of {@link #reserve}; empty if there is none. */
+    @Override
     public Future<String> reserved() {
         return send(Request.cmd(Command.GET).arg(keys.reserved())).map(text -> text == null ? "" : text.toString());
     }
 
-    /** Replaces the description of a stream in the registry. */
+    @Override
     public Future<Void> register(StreamId stream, String description) {
         return setField(keys.streams(), stream.name().value(), description);
     }
 
-    /** Keeps the tombstone of a stream for the next owners of the prefix. */
+    @Override
     public Future<Void> bury(StreamId stream, String tombstone) {
         return setField(keys.deleted(), stream.generation().toString(), tombstone);
     }
 
-    /** The tombstones given to {@link #bury}. */
+    @Override
     public Future<Collection<String>> tombstones() {
         return fields(keys.deleted()).map(Map::values);
     }
 
+    @Override
     public Future<Void> dropTombstone(StreamId stream) {
         return sendAll(List.of(Request.cmd(Command.HDEL)
                 .arg(keys.deleted())
@@ -435,7 +437,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         return sendAll(List.of(Scripts.eval(Scripts.SET_FIELD, hash).arg(field).arg(value)));
     }
 
-    /** True once every call fails for good, because the server stops. */
+    @Override
     public boolean isClosed() {
         return connections.isClosed();
     }
@@ -463,7 +465,7 @@ public final class RedisLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLo
         });
     }
 
-    /** Closes the shared connections; keepers must close their own. */
+    @Override
     public Future<Void> close() {
         if (beat < 0 || connections.isClosed()) {
             return connections.close();

@@ -43,7 +43,7 @@ public final class Replicas {
     private volatile boolean elected;
 
     /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
-    Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
+    public Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
         this.needsVote = needsVote;
         this.wanted = safety.replicas();
         this.refuses = safety.refusesWithout();

@@ -110,7 +110,7 @@ public final class HealthChecks implements Health {
         if (!stuck.isEmpty()) {
             return check("redis", Status.FAILING, stuck);
         }
-        Replicas replicas = shard.live().liveLog().replicas;
+        Replicas replicas = shard.live().liveLog().replicas();
         if (replicas.refuseAppends()) {
             return check("redis", Status.FAILING, replicas.trouble());
         }

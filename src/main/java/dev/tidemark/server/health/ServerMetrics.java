@@ -86,7 +86,7 @@ final class ServerMetrics {
     private void redis(MemoryPressure.Usage usage) {
         boolean up = shard.keepers().trouble().isEmpty();
         out.gauge("tidemark_redis_up", "1 if all keepers are connected to Redis, else 0", up ? 1 : 0);
-        DurationHistogram times = shard.live().liveLog().commandTimes;
+        DurationHistogram times = shard.live().liveLog().commandTimes();
         out.histogram("tidemark_redis_command_seconds", "Time from a command to Redis's answer", List.of(times));
         out.gauge("tidemark_redis_memory_bytes", "Memory that Redis uses", usage.usedBytes());
         out.gauge("tidemark_redis_memory_max_bytes", "Redis's maxmemory; 0 if there is no limit", usage.maxBytes());

@@ -2,15 +2,15 @@ package dev.tidemark.shard.state;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.process.AppendOnlyFile;
 import dev.tidemark.livelog.process.ChildRedis;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisFacts;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.livelog.redis.RedisSettings;
-import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.Machine;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.lang.management.ManagementFactory;
@@ -29,10 +29,7 @@ import org.slf4j.LoggerFactory;
  * @param facts facts that Redis told about itself
  */
 public record LiveLogParts(
-        RedisLiveLog liveLog,
-        RedisAddress address,
-        @Nullable ChildRedis child,
-        RedisFacts facts) {
+        LiveLog liveLog, RedisAddress address, @Nullable ChildRedis child, RedisFacts facts) {
     private static final Logger LOG = LoggerFactory.getLogger(LiveLogParts.class);
     private static final int ATTEMPTS = 3;
     /** Attempts for our own Redis, which is known to answer. */
@@ -60,10 +57,11 @@ public record LiveLogParts(
             long maxmemory) {}
 
     /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
-    static Future<LiveLogParts> open(Vertx vertx, Options options, DataDirectory data, Clock clock) {
+    static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data) {
+        Vertx vertx = machine.vertx();
         PrefixOwner owner = new PrefixOwner(data.id(), data.place(), 0);
         if (options.address() != null) {
-            return open(vertx, options, external(vertx, options, owner, clock));
+            return open(vertx, options, external(machine, options, owner));
         }
         ChildRedis.Settings settings = new ChildRedis.Settings(
                 data.path(),
@@ -72,15 +70,15 @@ public record LiveLogParts(
                 Objects.requireNonNullElse(System.getenv("PATH"), ""),
                 30_000,
                 10_000);
-        String shortage = memoryShortage(machineBytes(), Runtime.getRuntime().maxMemory(), settings.maxmemory());
+        String shortage = memoryShortage(machineBytes(), machine.heapBytes(), settings.maxmemory());
         if (!shortage.isEmpty()) {
             LOG.warn("{}", shortage);
         }
-        return ChildRedis.start(vertx, settings, clock, () -> LOG.warn("the child Redis had died and answers again"))
+        return ChildRedis.start(
+                        vertx, settings, machine.clock(), () -> LOG.warn("the child Redis had died and answers again"))
                 .compose(child -> {
                     String found = child.reused() ? ", found running" : "";
-                    RedisLiveLog liveLog =
-                            new RedisLiveLog(vertx, options.settings().apply(child.address()), owner, clock);
+                    LiveLog liveLog = machine.liveLog(options.settings().apply(child.address()), owner);
                     return open(vertx, liveLog, options, ATTEMPTS_CHILD)
                             .onSuccess(facts -> LOG.info(
                                     "{} is our own, at {}, pid {}{}",
@@ -114,13 +112,12 @@ public record LiveLogParts(
     }
 
     /** The live log at {@code redis.url}, not open yet. */
-    static RedisLiveLog external(Vertx vertx, Options options, PrefixOwner owner, Clock clock) {
-        return new RedisLiveLog(
-                vertx, options.settings().apply(Objects.requireNonNull(options.address())), owner, clock);
+    static LiveLog external(Machine machine, Options options, PrefixOwner owner) {
+        return machine.liveLog(options.settings().apply(Objects.requireNonNull(options.address())), owner);
     }
 
     /** Opens a live log from {@link #external}. */
-    static Future<LiveLogParts> open(Vertx vertx, Options options, RedisLiveLog liveLog) {
+    static Future<LiveLogParts> open(Vertx vertx, Options options, LiveLog liveLog) {
         RedisAddress address = Objects.requireNonNull(options.address());
         return open(vertx, liveLog, options, ATTEMPTS)
                 .onSuccess(facts -> LOG.info("{} is at {}", facts.product(), address))
@@ -136,7 +133,7 @@ public record LiveLogParts(
      * Opens the live log, in several attempts. The first connection of a process loads so many classes that it may fail to be made in time
      * on a busy machine.
      */
-    private static Future<RedisFacts> open(Vertx vertx, RedisLiveLog liveLog, Options options, int attempts) {
+    private static Future<RedisFacts> open(Vertx vertx, LiveLog liveLog, Options options, int attempts) {
         return liveLog.open(options.takePrefix()).recover(failure -> {
             boolean again = attempts > 1
                     && failure instanceof LiveLogException unanswered

@@ -16,9 +16,9 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.FormatMarks;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.stream.LiveStream;
@@ -26,7 +26,6 @@ import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -52,28 +51,28 @@ public final class LocalState implements ShardState {
     }
 
     /** Fills a new directory from the tier. Then starts Redis and lists the streams on disk, both at the same time. */
-    public static Future<ShardState> open(
-            Vertx vertx, ShardOptions options, DataDirectory data, StartSteps steps, Clock clock) {
+    public static Future<ShardState> open(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
+        Vertx vertx = machine.vertx();
         return Future.succeededFuture()
                 .map(steps.next("fetching the streams from the tier"))
-                .compose(named -> fill(vertx, options, data))
+                .compose(named -> fill(machine, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
                 .compose(filled -> {
                     // Not earlier: the records know their folder, which the filling replaces.
-                    StreamRecords records = new StreamRecords(data.archive());
-                    Archive archive = OnDisk.archive(vertx, options, data, steps, clock);
+                    StreamRecords records = new StreamRecords(data.archive(), machine.disk());
+                    Archive archive = OnDisk.archive(machine, options, data, steps);
                     SharedFiles files = new SharedFiles(data, records, archive);
                     Future<Listed> listed = TierStart.onWorker(vertx, () -> {
-                        StreamRecords.Listing all = OnDisk.list(records, clock);
+                        StreamRecords.Listing all = OnDisk.list(records, machine.clock());
                         SharedFiles.Opened young = files.open(
                                 all.streams(),
-                                Generation.random(new SecureRandom()),
+                                Generation.random(machine.random()),
                                 options.young(),
                                 OnDisk.writer(vertx));
                         young.queue().completeIndex();
                         return new Listed(young, files.without(all, young.queue()));
                     });
-                    Future<LiveLogParts> live = LiveLogParts.open(vertx, options.redis(), data, clock)
+                    Future<LiveLogParts> live = LiveLogParts.open(machine, options.redis(), data)
                             .onSuccess(opened -> steps.undoBy(opened::close));
                     return Future.join(live, listed)
                             .compose(steps::unlessStopping)
@@ -129,7 +128,8 @@ public final class LocalState implements ShardState {
      * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without a tier, fails if only a
      * tier has older events. Fails also if another server has used the tier since this directory did.
      */
-    private static Future<DataDirectory> fill(Vertx vertx, ShardOptions options, DataDirectory data) {
+    private static Future<DataDirectory> fill(Machine machine, ShardOptions options, DataDirectory data) {
+        Vertx vertx = machine.vertx();
         TierSync.Options tier = options.tier();
         if (tier == null) {
             return vertx.executeBlocking(() -> TierStart.withoutTier(data), false);
@@ -138,16 +138,21 @@ public final class LocalState implements ShardState {
                     boolean isNew = data.reservation().read() == null
                             && Disk.entries(data.archive()).isEmpty();
                     if (isNew) {
-                        TierStart.fill(tier.url(), options.streams().defaults(), data);
+                        TierStart.fill(
+                                tier.url(),
+                                machine.store(tier.url()),
+                                options.streams().defaults(),
+                                data,
+                                machine.clock());
                     } else {
                         // The time-out below is for a tier that is unreachable, not for a slow start of its client.
-                        tier.url().open().prepare();
+                        machine.store(tier.url()).prepare();
                     }
                     return isNew;
                 })
                 .compose(isNew -> isNew
                         ? Future.succeededFuture(data)
-                        : TierStart.onWorker(vertx, () -> TierStart.unlessOutdated(tier.url(), data))
+                        : TierStart.onWorker(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data))
                                 .timeout(FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
                                 .recover(failure -> failure instanceof TimeoutException
                                         ? Future.succeededFuture(data)

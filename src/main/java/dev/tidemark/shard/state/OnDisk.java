@@ -6,6 +6,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.concurrent.Executor;
@@ -43,9 +44,10 @@ final class OnDisk {
     }
 
     /** Opens the archives, and notes in {@code steps} how they are closed. */
-    static Archive archive(Vertx vertx, ShardOptions options, DataDirectory data, StartSteps steps, Clock clock) {
-        Archive archive = new Archive(data.archive(), options.limits(), clock::wallMs);
-        steps.undoBy(() -> vertx.executeBlocking(Executors.callable(() -> {
+    static Archive archive(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
+        Archive archive = new Archive(
+                data.archive(), options.limits(), Archive.OPEN_MAX, machine.disk(), machine.clock()::wallMs);
+        steps.undoBy(() -> machine.vertx().executeBlocking(Executors.callable(() -> {
             if (!archive.hasEnded()) {
                 archive.end();
             }

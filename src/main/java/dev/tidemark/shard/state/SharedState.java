@@ -7,8 +7,8 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.RedisFacts;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierSync;
@@ -27,7 +27,7 @@ final class SharedState implements ShardState {
     private final Vertx vertx;
     private final Found found;
     private final FormatGate formats;
-    private final RedisLiveLog liveLog;
+    private final LiveLog liveLog;
     private final long epoch;
     private final @Nullable Interim interim;
 

@@ -6,9 +6,9 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
-import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -26,7 +26,7 @@ final class SharedStreamStore implements RecordStore {
     private final Vertx vertx;
     private final RecordStore local;
     private final ShardState.Awake awake;
-    private final RedisLiveLog liveLog;
+    private final LiveLog liveLog;
     private final @Nullable TierSync tier;
     private final BiConsumer<StreamId, String> onBuried;
 
@@ -35,7 +35,7 @@ final class SharedStreamStore implements RecordStore {
             Vertx vertx,
             RecordStore local,
             ShardState.Awake awake,
-            RedisLiveLog liveLog,
+            LiveLog liveLog,
             @Nullable TierSync tier,
             BiConsumer<StreamId, String> onBuried) {
         this.onBuried = onBuried;

@@ -12,10 +12,10 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
-import dev.tidemark.livelog.redis.RedisLiveLog;
-import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.interim.Interim;
@@ -69,12 +69,12 @@ public final class TakeOver {
     private final ShardOptions options;
     private final long epoch;
     private final StartSteps steps;
-    private final Clock clock;
+    private final Machine machine;
 
     // Each is made by the first step that needs it, and the steps never overlap.
     private volatile @Nullable Restore restore;
     private volatile @Nullable Archive archive;
-    private volatile @Nullable RedisLiveLog connected;
+    private volatile @Nullable LiveLog connected;
 
     /** The shared queue, if the preparation has read it. */
     private volatile SharedFiles.@Nullable Opened early;
@@ -83,12 +83,12 @@ public final class TakeOver {
     private volatile boolean followsInterim;
 
     /** @param epoch number of this owner */
-    public TakeOver(Vertx vertx, ShardOptions options, long epoch, StartSteps steps, Clock clock) {
-        this.vertx = vertx;
+    public TakeOver(Machine machine, ShardOptions options, long epoch, StartSteps steps) {
+        vertx = machine.vertx();
         this.options = options;
         this.epoch = epoch;
         this.steps = steps;
-        this.clock = clock;
+        this.machine = machine;
     }
 
     /**
@@ -110,7 +110,7 @@ public final class TakeOver {
                     return owner;
                 })
                 .compose(copied -> {
-                    RedisLiveLog liveLog = liveLog(data);
+                    LiveLog liveLog = liveLog(data);
                     connected = liveLog;
                     return liveLog.connectAhead().mapEmpty();
                 });
@@ -127,7 +127,7 @@ public final class TakeOver {
         return Succession.run(claiming, doubted)
                 .compose(steps::unlessStopping)
                 .compose(claims -> vertx.executeBlocking(() -> {
-                    StreamRecords records = new StreamRecords(data.archive());
+                    StreamRecords records = new StreamRecords(data.archive(), machine.disk());
                     if (claiming.interim != null) {
                         return new ShardState.Found(
                                 data,
@@ -145,7 +145,7 @@ public final class TakeOver {
                             claiming.live.result(),
                             records,
                             new SharedFiles(data, records, archive(data))
-                                    .without(OnDisk.list(records, clock), young.queue()),
+                                    .without(OnDisk.list(records, machine.clock()), young.queue()),
                             archive(data),
                             claiming.owner.result(),
                             claims,
@@ -173,17 +173,17 @@ public final class TakeOver {
     }
 
     private SharedFiles.Opened queue(DataDirectory data) throws IOException {
-        return new SharedFiles(data, new StreamRecords(data.archive()), archive(data))
+        return new SharedFiles(data, new StreamRecords(data.archive(), machine.disk()), archive(data))
                 .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), OnDisk.writer(vertx));
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
-    private RedisLiveLog liveLog(DataDirectory data) {
-        return LiveLogParts.external(vertx, options.redis(), new PrefixOwner("shard", data.place(), epoch), clock);
+    private LiveLog liveLog(DataDirectory data) {
+        return LiveLogParts.external(machine, options.redis(), new PrefixOwner("shard", data.place(), epoch));
     }
 
     private Archive archive(DataDirectory data) {
-        Archive same = Objects.requireNonNullElseGet(archive, () -> OnDisk.archive(vertx, options, data, steps, clock));
+        Archive same = Objects.requireNonNullElseGet(archive, () -> OnDisk.archive(machine, options, data, steps));
         archive = same;
         return same;
     }
@@ -195,7 +195,8 @@ public final class TakeOver {
     }
 
     private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
-        Restore same = Objects.requireNonNullElseGet(restore, () -> TierStart.restore(url()));
+        Restore same = Objects.requireNonNullElseGet(
+                restore, () -> TierStart.restore(url(), machine.store(url()), machine.clock()));
         restore = same;
         var unused = same.run(
                 data.archive(),
@@ -209,7 +210,7 @@ public final class TakeOver {
     }
 
     private TierOwner owner(DataDirectory data) {
-        return new TierOwner(url().open(), data.id(), epoch, data.path());
+        return new TierOwner(machine.store(url()), data.id(), epoch, data.path());
     }
 
     private IllegalStateException noTier() {
@@ -220,7 +221,7 @@ public final class TakeOver {
     /** Does the steps of a {@link Succession}, and keeps the result of each for the later ones. */
     private final class Claiming implements Succession.Ports {
         private final DataDirectory data;
-        private final RedisLiveLog liveLog;
+        private final LiveLog liveLog;
 
         private volatile Future<LiveLogParts> live = notAsked();
         private volatile Future<Map<StreamId, StreamRecord>> known = notAsked();
@@ -239,7 +240,7 @@ public final class TakeOver {
         private volatile Future<?> tierClaim = notAsked();
         private volatile @Nullable Interim interim;
 
-        Claiming(DataDirectory data, RedisLiveLog liveLog, boolean doubted) {
+        Claiming(DataDirectory data, LiveLog liveLog, boolean doubted) {
             this.doubted = doubted;
             this.data = data;
             this.liveLog = liveLog;
@@ -401,7 +402,7 @@ public final class TakeOver {
     /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
     private ShardState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
-        StreamRecords folders = new StreamRecords(data.archive());
+        StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
         // The index is gone if the queue was written anew.
         SharedFiles.Opened shared = read != null
@@ -413,7 +414,7 @@ public final class TakeOver {
         QueueSuccession queue = new QueueSuccession(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
         List<StreamRecord> rest = new ArrayList<>(
-                known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), url().open()));
+                known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), machine.store(url())));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);
         queue.catchUp(rest, options.streams().defaults()).forEach(folders::create);
         // The claims tell whether Redis has lost data, so Redis needn't name the queue.

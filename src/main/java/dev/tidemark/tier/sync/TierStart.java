@@ -6,6 +6,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreTrial;
@@ -61,9 +62,9 @@ public final class TierStart {
      * @param id tells this server's trial from those of others
      * @throws IOException naming what is missing, or if the store is away
      */
-    public static StoreUrl tryStore(StoreUrl url, String id, Path data) throws IOException {
+    public static StoreUrl tryStore(StoreUrl url, ObjectStore store, String id, Path data) throws IOException {
         if (url.directory() == null) {
-            StoreTrial trial = StoreTrial.of(url.open(), id, data);
+            StoreTrial trial = StoreTrial.of(store, id, data);
             if (!trial.isUsable()) {
                 throw new IOException(trial.warning());
             }
@@ -75,11 +76,11 @@ public final class TierStart {
     }
 
     /** Gives a new data directory the streams that the tier has, each with its newest events, and the reservation of a true stop mark. */
-    public static void fill(StoreUrl url, StreamSettings defaults, DataDirectory data) {
+    public static void fill(StoreUrl url, ObjectStore store, StreamSettings defaults, DataDirectory data, Clock clock) {
         try {
-            Restore restore = restore(tryStore(url, data.id(), data.path()));
+            Restore restore = restore(tryStore(url, store, data.id(), data.path()), store, clock);
             LOG.info("the data directory is new: looking for streams in {}", url);
-            data.mark(FormatMark.of(url.open()));
+            data.mark(FormatMark.of(store));
             data.fillArchive(directory -> {
                 int streams = restore.run(directory, record -> neededMs(unlessSpread(record, "tier.url"), defaults));
                 LOG.info(
@@ -91,7 +92,7 @@ public final class TierStart {
                                 ? ", and the shared queue"
                                 : "");
             });
-            StopMark mark = new TierOwner(url.open(), data.id(), 0, data.path()).inherit(restore::hasAllOf);
+            StopMark mark = new TierOwner(store, data.id(), 0, data.path()).inherit(restore::hasAllOf);
             if (mark != null) {
                 data.reservation().inherit(mark.reservation());
                 LOG.info("the last server stopped in order, and the tier has all its events");
@@ -118,8 +119,8 @@ public final class TierStart {
     }
 
     /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */
-    public static DataDirectory unlessOutdated(StoreUrl url, DataDirectory data) {
-        TierOwner owner = new TierOwner(url.open(), data.id(), 0, data.path());
+    public static DataDirectory unlessOutdated(ObjectStore store, DataDirectory data) {
+        TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
         try {
             var unused = owner.newest();
             String why = owner.whyOutdated();
@@ -132,15 +133,15 @@ public final class TierStart {
         return data;
     }
 
-    public static Restore restore(StoreUrl url) {
+    public static Restore restore(StoreUrl url, ObjectStore store, Clock clock) {
         return new Restore(
-                url.open(),
+                store,
                 stream -> {
                     if (stream.lost() > 0 || !stream.damage().isEmpty()) {
                         LOG.error("{}: the tier lacks {} events: {}", stream.stream(), stream.lost(), stream.damage());
                     }
                 },
-                Clock.system(),
+                clock,
                 state -> LOG.info("{}: {}", url, state));
     }
 

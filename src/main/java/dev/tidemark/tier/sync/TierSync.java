@@ -137,6 +137,7 @@ public final class TierSync {
     public TierSync(
             Vertx vertx,
             Options options,
+            ObjectStore store,
             DataDirectory data,
             @Nullable TierOwner owner,
             int shards,
@@ -148,7 +149,7 @@ public final class TierSync {
         this.clock = clock;
         required = options.required();
         url = options.url();
-        store = url.open();
+        this.store = store;
         tier = new Tier(
                 store,
                 owner == null ? new TierOwner(store, data.id(), 0, data.path()) : owner,

@@ -41,7 +41,7 @@ class RecoveredStateIT {
     @BeforeEach
     void leave() {
         try (DataDirectory data = DataDirectory.open(root);
-                AcknowledgedFile acknowledged = data.acknowledged()) {
+                AcknowledgedFile acknowledged = data.acknowledged(DataDirectory.boot())) {
             data.reservation().write(RUNNING);
             acknowledged.slot(STRIPE).acknowledged(ACKNOWLEDGED, 10);
         }
@@ -51,7 +51,7 @@ class RecoveredStateIT {
         RedisFacts redis = new RedisFacts(
                 "Redis 7.0.15", "7.0.15", redisRunId, true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
-                AcknowledgedFile acknowledged = data.acknowledged()) {
+                AcknowledgedFile acknowledged = data.acknowledged(DataDirectory.boot())) {
             return recover(data, acknowledged, archived, redis);
         }
     }
@@ -131,7 +131,7 @@ class RecoveredStateIT {
         RedisFacts redis = new RedisFacts(
                 "Redis 7.0.15", "7.0.15", "now", true, "always", "noeviction", 0, 0, false, false, List.of());
         try (DataDirectory data = DataDirectory.open(root);
-                AcknowledgedFile acknowledged = data.acknowledged()) {
+                AcknowledgedFile acknowledged = data.acknowledged(DataDirectory.boot())) {
             data.reservation().restore(text);
             assertNoDoubt(recover(data, acknowledged, ACKNOWLEDGED, redis));
         }
@@ -161,7 +161,7 @@ class RecoveredStateIT {
         RecoveredState found = find(archived, "now");
         write(Reservation.running(found.startMs() + 5_000, found.startMs(), "now", found.lostBelowMs()));
         try (DataDirectory data = DataDirectory.open(root);
-                AcknowledgedFile acknowledged = data.acknowledged()) {
+                AcknowledgedFile acknowledged = data.acknowledged(DataDirectory.boot())) {
             acknowledged.reached(archived);
         }
         RecoveredState next = find(archived, "later");

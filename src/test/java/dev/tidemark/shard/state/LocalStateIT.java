@@ -15,6 +15,6 @@ class LocalStateIT extends ShardStateContract {
 
     @Override
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
-        return LocalState.open(vertx, options, data, steps, clock);
+        return LocalState.open(machine, options, data, steps);
     }
 }

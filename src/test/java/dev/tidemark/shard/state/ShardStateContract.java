@@ -22,6 +22,8 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.shard.DataLock;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.stream.LiveStream;
@@ -45,7 +47,7 @@ abstract class ShardStateContract {
     private static final StreamName ORDERS = new StreamName("orders");
 
     final Vertx vertx = Vertx.vertx();
-    final Clock clock = Clock.system();
+    final Machine machine = new RealMachine(vertx, Clock.system(), new MemoryPool());
     private final RedisProcess redis = RedisProcess.start();
 
     @TempDir
@@ -89,7 +91,7 @@ abstract class ShardStateContract {
         ShardOptions options = options(new ShardSettings(configuration), owners);
         state = await(
                 DataLock.take(vertx, options.data(), false, steps).compose(data -> open(options, owners, data, steps)));
-        shard = await(Shard.start(vertx, options, state, new MemoryPool(), steps, clock));
+        shard = await(Shard.start(machine, options, state, steps));
         Shard started = shard;
         steps.undoBy(() -> {
             started.endUploads();

@@ -20,6 +20,6 @@ class SharedStateIT extends ShardStateContract {
     Future<ShardState> open(ShardOptions options, long owner, DataDirectory data, StartSteps steps) {
         FormatGate ofOneShard = new FormatMarks(
                 vertx, format -> FormatMark.write(options.tier().url().open(), format, work.resolve("scratch")));
-        return new TakeOver(vertx, options, owner, steps, clock).open(data, false, ofOneShard);
+        return new TakeOver(machine, options, owner, steps).open(data, false, ofOneShard);
     }
 }

@@ -1,0 +1,104 @@
+package dev.tidemark.livelog;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.runtime.DurationHistogram;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+
+/** Everything that one owner of a shard keeps in Redis, under one prefix. Any thread may call; futures complete on the caller's context. */
+public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, StripeAppender.Connector {
+    // ---- the prefix
+
+    /** Connects for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. On an event loop. */
+    Future<?> connectAhead();
+
+    /**
+     * Checks that this Redis is fit for use, and claims the prefix. Must be called once, before anything else.
+     *
+     * @param takePrefix true to make the prefix ours even if another data directory has it
+     * @return facts about Redis; fails with {@link LiveLogException.Kind#REFUSED} if the prefix isn't ours or Redis isn't fit
+     */
+    Future<RedisFacts> open(boolean takePrefix);
+
+    /** Waits until the replicas have our claim, if enough are connected. Fails if this primary may have been replaced. */
+    Future<Void> confirmClaim();
+
+    /** The claim that the prefix had before {@link #open}; 0 if there was none. */
+    long claimBefore();
+
+    /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */
+    boolean isAlone();
+
+    /** True if the prefix is lost for good. */
+    boolean isFenced();
+
+    /** True if the prefix is lost for good because Redis came back with the claim of an earlier owner. */
+    boolean isUndone();
+
+    /** True once every call fails for good, because the server stops. */
+    boolean isClosed();
+
+    /** Closes the shared connections; keepers must close their own. */
+    Future<Void> close();
+
+    /** Removes what Redis has of a prefix that nobody needs any more, once it has no streams. Stop right after that. */
+    Future<Void> forget();
+
+    // ---- Redis itself
+
+    /** The facts that Redis tells of itself now. The call also shows whether Redis answers. */
+    Future<RedisFacts> facts();
+
+    /** The facts about Redis's memory now; the others are unknown. */
+    Future<RedisFacts> memory();
+
+    /** The replicas that must have an event before it is acknowledged. */
+    Replicas replicas();
+
+    /** Times of all commands, from the call to Redis's response. */
+    DurationHistogram commandTimes();
+
+    /** Lets the connections that are made from now on pack batches, whenever {@code allowed} says so. */
+    void packWhen(BooleanSupplier allowed);
+
+    // ---- keys and records of streams
+
+    /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */
+    Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark);
+
+    /** Gives a stream of one stripe its keys back after {@link #rest}, as if all events up to the watermark had been trimmed. */
+    Future<Void> wake(StreamId stream, String description, Position watermark);
+
+    /** Removes the keys of a stream of one stripe, and its copy in the registry. Its events up to the watermark must be archived. */
+    Future<Void> rest(StreamId stream, Position watermark);
+
+    /** Replaces the description of a stream in the registry. */
+    Future<Void> register(StreamId stream, String description);
+
+    /** The descriptions of all streams, by name. */
+    Future<Map<String, String>> registered();
+
+    /** Keeps the tombstone of a stream for the next owners of the prefix. */
+    Future<Void> bury(StreamId stream, String tombstone);
+
+    /** The tombstones given to {@link #bury}. */
+    Future<Collection<String>> tombstones();
+
+    Future<Void> dropTombstone(StreamId stream);
+
+    // ---- for the next owner of a cluster's shard
+
+    /** Keeps a text that the next owner of the prefix needs. */
+    Future<Void> reserve(String text);
+
+    /** The text of {@link #reserve}; empty if there is none. */
+    Future<String> reserved();
+
+    /** Only for a cluster's shard. */
+    StoredEnds ends();
+}

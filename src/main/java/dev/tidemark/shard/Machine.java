@@ -1,0 +1,48 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StoreUrl;
+import io.vertx.core.Vertx;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+
+/**
+ * Everything that a shard takes from outside. Servers and nodes have a {@link RealMachine}. The simulation has another machine, and the same
+ * shard. So a shard starts no thread, and asks nobody else for the time or for random numbers. Any thread.
+ */
+public interface Machine {
+    /** Event loops, workers and timers. */
+    Vertx vertx();
+
+    Clock clock();
+
+    /** The memory for events and for clients, of all shards of the process together. */
+    MemoryPool memory();
+
+    Random random();
+
+    /** A number that changes whenever the operating system starts; 0 if it is unknown. */
+    long bootId();
+
+    long heapBytes();
+
+    int cores();
+
+    /** The disk of the archives. */
+    Disk disk();
+
+    /** A live log that isn't open yet. */
+    LiveLog liveLog(RedisSettings settings, PrefixOwner owner);
+
+    /** An object store. No request is sent yet. */
+    ObjectStore store(StoreUrl url);
+
+    /** Blocks until another thread has opened the latch, for {@code msMax} at most. True if the latch is open. */
+    boolean await(CountDownLatch latch, long msMax) throws InterruptedException;
+}

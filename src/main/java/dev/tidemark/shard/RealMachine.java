@@ -1,0 +1,60 @@
+package dev.tidemark.shard;
+
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.livelog.redis.RedisLiveLog;
+import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StoreUrl;
+import io.vertx.core.Vertx;
+import java.security.SecureRandom;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** The machine that this process runs on. */
+public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implements Machine {
+    @Override
+    public Random random() {
+        return new SecureRandom();
+    }
+
+    @Override
+    public long bootId() {
+        return DataDirectory.boot();
+    }
+
+    @Override
+    public long heapBytes() {
+        return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
+    public int cores() {
+        return Runtime.getRuntime().availableProcessors();
+    }
+
+    @Override
+    public Disk disk() {
+        return Disk.REAL;
+    }
+
+    @Override
+    public LiveLog liveLog(RedisSettings settings, PrefixOwner owner) {
+        return new RedisLiveLog(vertx, settings, owner, clock);
+    }
+
+    @Override
+    public ObjectStore store(StoreUrl url) {
+        return url.open();
+    }
+
+    @Override
+    public boolean await(CountDownLatch latch, long msMax) throws InterruptedException {
+        return latch.await(msMax, TimeUnit.MILLISECONDS);
+    }
+}
