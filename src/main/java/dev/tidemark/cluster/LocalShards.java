@@ -1,8 +1,8 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.http.Backend;
-import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;

@@ -1,7 +1,7 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.http.ShardMap;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.ClusterTable.Owner;
 import dev.tidemark.livelog.ClusterTable.Rows;

@@ -1,8 +1,8 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.http.Backend;
-import dev.tidemark.http.Health;
-import dev.tidemark.http.Scrape;
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.Health;
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.remote.LinkFigures;
 import dev.tidemark.runtime.Clock;
 import java.util.ArrayList;

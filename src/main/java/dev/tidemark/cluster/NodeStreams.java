@@ -1,11 +1,11 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.http.Backend;
-import dev.tidemark.http.ShardMap;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Ingest;

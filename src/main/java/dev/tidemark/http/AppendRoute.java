@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.EventId;

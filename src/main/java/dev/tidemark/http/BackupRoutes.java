@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
@@ -53,7 +54,10 @@ final class BackupRoutes {
         String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                backend.of(name, parameters).reads().copy(name, from).map(copy -> copy.inFormat(format)),
+                MemberRoutes.answering(backend, name, parameters)
+                        .reads()
+                        .copy(name, from)
+                        .map(copy -> copy.inFormat(format)),
                 copy -> exchange.on(next(exchange, copy), first -> {
                     if (first.length == 0) {
                         exchange.empty(204);

@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.Searcher;
@@ -29,7 +30,8 @@ final class CountsRoute {
                         exchange.pieceBytes(),
                         1,
                         () -> TimeCount.of(
-                                backend.of(name, parameters).reads(),
+                                MemberRoutes.answering(backend, name, parameters)
+                                        .reads(),
                                 name,
                                 Searcher.whileUnanswered(exchange),
                                 fromMs,

@@ -1,8 +1,10 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.Right;
-import dev.tidemark.http.Health.Check;
-import dev.tidemark.http.Health.Status;
+import dev.tidemark.backend.Health;
+import dev.tidemark.backend.Health.Check;
+import dev.tidemark.backend.Health.Status;
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.json.JsonOut;
 import io.vertx.core.Vertx;

@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.AccessControl;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.event.id.Problem;

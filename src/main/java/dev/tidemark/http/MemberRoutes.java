@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
@@ -8,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.http.json.EventWriter;
@@ -78,6 +80,13 @@ public final class MemberRoutes {
                             + "'; allowed are up to 64 numbers from 0 to 63, with commas between");
         }
         return list == null ? List.of() : numbers(list);
+    }
+
+    /** The parts that answer a request: those of one member if the request names one. */
+    public static Backend answering(Backend all, StreamName name, Parameters parameters) {
+        return parameters.text(MEMBER) == null
+                ? all
+                : all.of(name, (int) parameters.number(MEMBER, 0, 0, Setting.STRIPES_MAX - 1));
     }
 
     private Backend.Spreading spreading(StreamName name) {

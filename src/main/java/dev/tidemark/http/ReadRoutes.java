@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
 import dev.tidemark.event.Finish;
@@ -71,7 +72,7 @@ final class ReadRoutes {
         if (isPhase(exchange, name, parameters, n)) {
             return;
         }
-        Reads reads = backend.of(name, parameters).reads();
+        Reads reads = MemberRoutes.answering(backend, name, parameters).reads();
         if (filter == null) {
             exchange.on(
                     reads.tail(name, n, view, limits.pageBytesMax()),
@@ -213,7 +214,7 @@ final class ReadRoutes {
                 parameters.choice("on_gap", "fail", "fail", "continue").equals("continue"));
         new ReadAnswer(
                         exchange,
-                        backend.of(name, parameters).reads(),
+                        MemberRoutes.answering(backend, name, parameters).reads(),
                         name,
                         request,
                         form,

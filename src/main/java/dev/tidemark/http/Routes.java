@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.Right;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
@@ -156,7 +157,8 @@ final class Routes {
         BiConsumer<Exchange, StreamName> ofPart = (exchange, stream) -> handler.handle(
                 exchange,
                 stream,
-                backend.of(stream, Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER))));
+                MemberRoutes.answering(
+                        backend, stream, Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER))));
         ofStream(name, needed, below, ofPart, methods);
     }
 
@@ -165,7 +167,10 @@ final class Routes {
         BiConsumer<Exchange, StreamName> ofPart = (exchange, stream) -> {
             Parameters parameters =
                     Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER, BackupRoutes.JOURNAL));
-            handler.handle(exchange, BackupRoutes.meant(stream, parameters), backend.of(stream, parameters));
+            handler.handle(
+                    exchange,
+                    BackupRoutes.meant(stream, parameters),
+                    MemberRoutes.answering(backend, stream, parameters));
         };
         ofStream(name, Right.ADMIN, below, ofPart, methods);
     }

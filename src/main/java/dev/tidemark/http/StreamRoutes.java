@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.Caller;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Problem;

@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Generation;

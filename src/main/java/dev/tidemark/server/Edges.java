@@ -2,13 +2,13 @@ package dev.tidemark.server;
 
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.ChangedText;
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.Health;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.edge.FilterLimit;
-import dev.tidemark.http.Backend;
-import dev.tidemark.http.Health;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;

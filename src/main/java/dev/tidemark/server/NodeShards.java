@@ -1,9 +1,9 @@
 package dev.tidemark.server;
 
+import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
-import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;

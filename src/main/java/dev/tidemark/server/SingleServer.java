@@ -1,8 +1,8 @@
 package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;

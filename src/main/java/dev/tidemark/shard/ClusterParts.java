@@ -1,10 +1,10 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.Health;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.group.Groups;
-import dev.tidemark.http.Backend;
-import dev.tidemark.http.Health;
 import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.read.Reads;
 import dev.tidemark.remote.LocalReads;

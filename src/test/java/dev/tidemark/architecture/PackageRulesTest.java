@@ -146,6 +146,19 @@ class PackageRulesTest {
             mayUse("spread", "catalog", "stream", "keeper", "ingest", "retention", "read", "remote", "relay");
 
     @ArchTest
+    static final ArchRule BACKEND =
+            mayUse("backend", "stream", "ingest", "retention", "read", "group", "remote", "spread");
+
+    /** HTTP and the Redis port are two faces on one floor: neither knows the other, and no shard or cluster knows them. */
+    @ArchTest
+    static final ArchRule ONLY_THE_SERVER_KNOWS_THE_FACES = noClasses()
+            .that()
+            .resideOutsideOfPackages("dev.tidemark.server..", "dev.tidemark.http..", "dev.tidemark.resp..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("dev.tidemark.http..", "dev.tidemark.resp..");
+
+    @ArchTest
     static final ArchRule ACCESS = mayUse("access");
 
     @ArchTest
@@ -154,6 +167,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule HTTP = mayUse(
             "http",
+            "backend",
             "edge",
             "access",
             "stream",
@@ -167,7 +181,7 @@ class PackageRulesTest {
             "spread");
 
     @ArchTest
-    static final ArchRule RESP = mayUse("resp", "edge", "access", "read", "stream", "ingest", "group");
+    static final ArchRule RESP = mayUse("resp", "backend", "edge", "access", "read", "stream", "ingest", "group");
 
     @ArchTest
     static final ArchRule SHARD = mayUse(
@@ -187,7 +201,7 @@ class PackageRulesTest {
             "group",
             "remote",
             "spread",
-            "http");
+            "backend");
 
     @ArchTest
     static final ArchRule CLUSTER = mayUse(
@@ -198,7 +212,7 @@ class PackageRulesTest {
             "keeper",
             "livelog",
             "tier",
-            "http",
+            "backend",
             "ingest",
             "read",
             "group",

@@ -2,8 +2,8 @@ package dev.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.http.Health.Check;
-import dev.tidemark.http.Health.Status;
+import dev.tidemark.backend.Health.Check;
+import dev.tidemark.backend.Health.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,8 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.AccessControl;
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.Health;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;

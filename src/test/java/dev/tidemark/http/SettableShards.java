@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.backend.ShardMap;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 

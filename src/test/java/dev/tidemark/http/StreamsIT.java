@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.backend.Health;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;

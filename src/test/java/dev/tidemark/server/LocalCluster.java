@@ -1,7 +1,7 @@
 package dev.tidemark.server;
 
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.http.ShardMap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

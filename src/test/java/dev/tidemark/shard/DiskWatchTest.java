@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.backend.Health.Status;
 import dev.tidemark.event.Limits;
-import dev.tidemark.http.Health.Status;
 import dev.tidemark.livelog.process.AppendOnlyFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -2,12 +2,12 @@ package dev.tidemark.http.follow;
 
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.Take;
-import dev.tidemark.http.Backend;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;

@@ -1,12 +1,13 @@
 package dev.tidemark.http.follow;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.http.Backend;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.MemberRoutes;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
@@ -157,7 +158,7 @@ public final class FollowRoutes {
                 session.end(STOPPING);
                 return;
             }
-            Reads reads = backend.of(name, parameters).reads();
+            Reads reads = MemberRoutes.answering(backend, name, parameters).reads();
             Consumer<SubscribeRequest> subscribe = asked -> session.start(reads.subscribe(name, asked, session));
             if (filter != null) {
                 limits.filters.join(name, filter.text());

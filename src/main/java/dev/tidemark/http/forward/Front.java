@@ -1,11 +1,11 @@
 package dev.tidemark.http.forward;
 
 import dev.tidemark.access.Right;
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.MemberRoutes;
-import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.remote.LinkedShards;

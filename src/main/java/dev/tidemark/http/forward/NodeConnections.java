@@ -1,6 +1,6 @@
 package dev.tidemark.http.forward;
 
-import dev.tidemark.http.ShardMap;
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.runtime.Clock;
 import io.netty.channel.Channel;

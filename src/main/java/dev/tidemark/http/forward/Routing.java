@@ -1,9 +1,9 @@
 package dev.tidemark.http.forward;
 
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.MemberRoutes;
-import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.spread.Spread;

@@ -1,8 +1,8 @@
 package dev.tidemark.http.forward;
 
+import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.ListQuery;
-import dev.tidemark.http.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;

@@ -1,5 +1,6 @@
 package dev.tidemark.http.group;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
@@ -7,7 +8,6 @@ import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.Groups.Existing;
 import dev.tidemark.group.PendingQuery;
 import dev.tidemark.group.Settle;
-import dev.tidemark.http.Backend;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.tidemark.server.health;
 
+import dev.tidemark.backend.Health;
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.http.Health;
-import dev.tidemark.http.Scrape;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;

@@ -1,7 +1,7 @@
 package dev.tidemark.server.health;
 
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.http.HttpEdge;
-import dev.tidemark.http.Scrape;
 import dev.tidemark.http.follow.FollowFigures;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.relay.Relays;

@@ -1,9 +1,9 @@
 package dev.tidemark.server.health;
 
-import dev.tidemark.http.Health;
-import dev.tidemark.http.Health.Check;
-import dev.tidemark.http.Health.Status;
-import dev.tidemark.http.Scrape;
+import dev.tidemark.backend.Health;
+import dev.tidemark.backend.Health.Check;
+import dev.tidemark.backend.Health.Status;
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.resp.command.PortNotices;
 import dev.tidemark.runtime.Clock;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package dev.tidemark.server.health;
 
 import dev.tidemark.adopt.Adopter;
 import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.fold.FoldFigures;
-import dev.tidemark.http.Scrape;
 import dev.tidemark.keeper.KeeperCounters;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.RefusedFor;

@@ -1,8 +1,7 @@
-package dev.tidemark.http;
+package dev.tidemark.backend;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.read.Reads;
@@ -37,15 +36,8 @@ public record Backend(
      */
     public record Spreading(SpreadMap map, ShardMap shards, Map<Integer, Backend> served) {}
 
-    /** The parts that answer a request: those of one member if the request names one. */
-    public Backend of(StreamName name, Parameters parameters) {
-        return parameters.text(MemberRoutes.MEMBER) == null
-                ? this
-                : of(name, (int) parameters.number(MemberRoutes.MEMBER, 0, 0, Setting.STRIPES_MAX - 1));
-    }
-
     /** The parts that answer for a member on this node, as for a whole stream. */
-    Backend of(StreamName name, int member) {
+    public Backend of(StreamName name, int member) {
         if (spreading == null) {
             throw Spread.isNot(name);
         }

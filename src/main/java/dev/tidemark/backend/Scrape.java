@@ -1,4 +1,4 @@
-package dev.tidemark.http;
+package dev.tidemark.backend;
 
 import dev.tidemark.runtime.DurationHistogram;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -88,7 +88,7 @@ public final class Scrape {
     }
 
     /** All metrics in the text format of Prometheus. */
-    String text() {
+    public String text() {
         MetricSnapshots.Builder all = MetricSnapshots.builder();
         counters.values().forEach(metric -> all.metricSnapshot(metric.build()));
         gauges.values().forEach(metric -> all.metricSnapshot(metric.build()));

@@ -1,4 +1,4 @@
-package dev.tidemark.http;
+package dev.tidemark.backend;
 
 import java.util.List;
 import java.util.Locale;

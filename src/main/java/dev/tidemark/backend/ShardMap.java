@@ -1,4 +1,4 @@
-package dev.tidemark.http;
+package dev.tidemark.backend;
 
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.ShardPlaces;

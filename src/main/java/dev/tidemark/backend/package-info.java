@@ -1,0 +1,7 @@
+/** The ports between a shard or a node and its two faces, HTTP and the Redis port. */
+@NullMarked
+@CheckReturnValue
+package dev.tidemark.backend;
+
+import com.google.errorprone.annotations.CheckReturnValue;
+import org.jspecify.annotations.NullMarked;
