@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** The streams and journals of a shard. Any thread; futures complete on the caller's context. */
 public interface GroupStore {
 
+    /** Comes before each call of a client; see {@link dev.tidemark.stream.Streams#use}. */
+    default Future<?> use(StreamName stream) {
+        return Future.succeededFuture();
+    }
+
     /** Null if there is no such stream. */
     @Nullable
     Source source(StreamName stream);

@@ -35,6 +35,9 @@ public final class ShardGroups implements Groups {
     /** Each entry is used only on the event loop of its stream. */
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
 
+    /** The decisions about expiries that calls wait for; used like {@link #loaded}. */
+    private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
+
     private volatile boolean stopped;
 
     /** @param counts shared by all shards of the process; see {@link Census} */
@@ -54,7 +57,7 @@ public final class ShardGroups implements Groups {
         census = new Census(
                 counts,
                 store::withJournals,
-                stream -> all(stream, groups -> Future.succeededFuture(List.of())),
+                stream -> look(stream, groups -> Future.succeededFuture(List.of())),
                 lanes.get(0));
     }
 
@@ -108,17 +111,40 @@ public final class ShardGroups implements Groups {
                         Problem.Stored.UNKNOWN, "stream '" + stream + "' or its groups were made anew; try again");
     }
 
-    /** Runs a step on the stream's event loop. Steps of one caller keep their order. */
+    /** Runs a client's step on the stream's event loop. Steps of one caller keep their order. */
     private <T> Future<T> onLoop(StreamName stream, Function<Source, Future<T>> step) {
         Promise<T> result = callers.promise();
-        lane(stream).loop().post(() -> {
-            dropIfOutdated(stream);
-            Source source = stopped ? null : store.source(stream);
-            Future<Source> found =
-                    source == null ? Future.failedFuture(whyEnded(stream)) : Future.succeededFuture(source);
-            found.compose(step).onComplete(result);
-        });
+        lane(stream)
+                .loop()
+                .post(() -> use(stream).onComplete(decided -> run(stream, step).onComplete(result)));
         return result.future();
+    }
+
+    /** All calls wait for the same decision, so that a later one can't overtake. */
+    private Future<?> use(StreamName stream) {
+        Future<Void> underWay = expiries.get(stream);
+        if (underWay != null) {
+            return underWay;
+        }
+        Future<?> used = stopped ? Future.succeededFuture() : store.use(stream);
+        if (used.isComplete()) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> decided = Promise.promise();
+        expiries.put(stream, decided.future());
+        used.onComplete(ended -> lane(stream).loop().post(() -> {
+            expiries.remove(stream);
+            decided.complete();
+        }));
+        return decided.future();
+    }
+
+    private <T> Future<T> run(StreamName stream, Function<Source, Future<T>> step) {
+        dropIfOutdated(stream);
+        Source source = stopped ? null : store.source(stream);
+        return source == null
+                ? Future.failedFuture(whyEnded(stream))
+                : Future.succeededFuture(source).compose(step);
     }
 
     private <T> Future<T> call(GroupId group, Function<StreamGroups, Future<T>> call) {
@@ -172,17 +198,23 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<List<GroupInfo>> list(StreamName stream) {
-        return all(stream, StreamGroups::list);
+        return onLoop(stream, source -> all(source, StreamGroups::list));
     }
 
     /** The same list for metrics. It doesn't wake the stream, and doesn't wait for memory. */
     public Future<List<GroupInfo>> measure(StreamName stream) {
-        return all(stream, groups -> groups.list(true));
+        return look(stream, groups -> groups.list(true));
     }
 
-    private Future<List<GroupInfo>> all(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
-        return onLoop(
-                stream, source -> hasJournal(stream) ? load(source).compose(list) : Future.succeededFuture(List.of()));
+    /** Doesn't count as a use of the stream. */
+    private Future<List<GroupInfo>> look(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+        Promise<List<GroupInfo>> result = callers.promise();
+        lane(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
+        return result.future();
+    }
+
+    private Future<List<GroupInfo>> all(Source source, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+        return hasJournal(source.id().name()) ? load(source).compose(list) : Future.succeededFuture(List.of());
     }
 
     /** Makes a call that hands out up to so many events. They count as memory until the caller has them. */

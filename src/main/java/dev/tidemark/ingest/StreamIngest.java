@@ -114,7 +114,7 @@ public final class StreamIngest implements Ingest {
 
     @Override
     public Future<Void> create(StreamName name) {
-        return streams.findOrCreate(name).mapEmpty();
+        return streams.use(name).compose(found -> streams.findOrCreate(name)).mapEmpty();
     }
 
     /** The unpacked body if it can be parsed on the event loop, so that large bodies can't keep it waiting; else null. */
@@ -266,8 +266,8 @@ public final class StreamIngest implements Ingest {
 
     @Override
     public Future<StreamInfo> look(StreamName name) {
-        Future<Void> expiry = streams.expireIfDue(find(name));
-        return expiry == null ? look(find(name)) : expiry.compose(decided -> look(find(name)));
+        return streams.look(name)
+                .compose(stream -> stream == null ? Future.failedFuture(Problem.noStream(name)) : look(stream));
     }
 
     private Future<StreamInfo> look(LiveStream stream) {

@@ -107,11 +107,10 @@ final class StreamWriter {
     }
 
     private Future<AppendResult> append(Request request, int weight, boolean creates) {
-        LiveStream known = streams.find(request.stream());
-        Future<Void> expiry = known == null ? null : streams.expireIfDue(known);
-        return expiry == null
-                ? append(known, request, weight, creates)
-                : expiry.compose(decided -> append(streams.find(request.stream()), request, weight, creates));
+        Future<@Nullable LiveStream> found = streams.use(request.stream());
+        return found.succeeded()
+                ? append(found.result(), request, weight, creates)
+                : found.compose(known -> append(known, request, weight, creates));
     }
 
     private Future<AppendResult> append(@Nullable LiveStream known, Request request, int weight, boolean creates) {

@@ -133,6 +133,12 @@ public final class IdleStreams {
         idling.isIdle = true;
     }
 
+    boolean isBeingCreated(String name) {
+        Handle handle = handles.get(name);
+        KeeperStream held = handle == null ? null : handle.get();
+        return held != null && !held.idling().exists;
+    }
+
     boolean has(StreamId stream) {
         return young.has(stream);
     }

@@ -45,7 +45,7 @@ public final class KeeperStream implements LiveStream {
         public volatile boolean isReachable;
         /** The event loop of the keeper; null if the stripe was never used. */
         public volatile @Nullable KeeperLoop loop;
-        /** True if the stream was read since the keeper last checked. */
+        /** True if the stream was used since the keeper last checked. */
         public volatile boolean isUsed;
         /** Events appended since the start, and their payload bytes. */
         public final LongAdder appendedEvents = new LongAdder();
@@ -318,8 +318,8 @@ public final class KeeperStream implements LiveStream {
         return foldSoonThrough;
     }
 
-    @Override
-    public void used() {
+    /** Notes a request, so that the stream stays awake and its keepers hold on to their memory for a while. */
+    void used() {
         touch();
         for (Stripe stripe : stripes) {
             if (!stripe.isUsed) {

@@ -127,7 +127,7 @@ public final class Lifetimes {
                         : Future.failedFuture(failure));
     }
 
-    /** See {@link Streams#expireIfDue}. */
+    /** Deletes a stream whose {@code expire_after} is over, and never fails. Null if the time is known not to be over. */
     @Nullable
     Future<Void> expireIfDue(KeeperStream stream) {
         long atMs = expiresMs(stream);

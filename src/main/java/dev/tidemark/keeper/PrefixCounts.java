@@ -5,8 +5,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 
 /**
  * Counts the streams that a list would give, without making the list. The first question for a prefix walks over its names; a counter
@@ -75,17 +73,9 @@ final class PrefixCounts {
         return count;
     }
 
-    /** Looks only at the names of idle streams, which are never members. */
     private long walk(String prefix) {
-        LongAdder count = new LongAdder();
-        Predicate<String> counting = name -> {
-            KeeperStream awake = directory.awake.get(name);
-            if (!changing.containsKey(name) && (awake == null || StreamList.shows(awake))) {
-                count.increment();
-            }
-            return false;
-        };
-        var unused = directory.list(List.of(prefix), "", counting, 1);
-        return count.sum();
+        return StreamList.names(directory, List.of(prefix), "")
+                .filter(name -> !changing.containsKey(name))
+                .count();
     }
 }

@@ -41,6 +41,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -167,13 +168,44 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
+    public Future<@Nullable LiveStream> look(StreamName name) {
+        return unlessExpired(name, stream -> {});
+    }
+
+    @Override
+    public Future<@Nullable LiveStream> use(StreamName name) {
+        return unlessExpired(name, KeeperStream::used);
+    }
+
+    private Future<@Nullable LiveStream> unlessExpired(StreamName name, Consumer<KeeperStream> note) {
+        KeeperStream stream = find(name);
+        if (stream == null) {
+            return Future.succeededFuture();
+        }
+        note.accept(stream);
+        Future<Void> expiry = lifetimes.expireIfDue(stream);
+        return expiry == null
+                ? Future.<@Nullable LiveStream>succeededFuture(stream)
+                : expiry.<@Nullable LiveStream>map(decided -> find(name));
+    }
+
+    @Override
     public List<LiveStream> list(List<String> prefixes, String after, int limit) {
         return list(prefixes, after, name -> true, limit);
     }
 
     @Override
     public List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
-        return new StreamList(this, after, wanted, limit).of(prefixes);
+        return StreamList.names(this, prefixes, after)
+                .filter(wanted)
+                .<LiveStream>flatMap(name -> Stream.ofNullable(find(new StreamName(name))))
+                .limit(limit)
+                .toList();
+    }
+
+    @Override
+    public List<String> names(List<String> prefixes, String after, int limit) {
+        return StreamList.names(this, prefixes, after).limit(limit).toList();
     }
 
     @Override
@@ -216,11 +248,6 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public @Nullable Future<Void> expireIfDue(LiveStream stream) {
-        return lifetimes.expireIfDue((KeeperStream) stream);
-    }
-
-    @Override
     public Future<Long> expiresInMs(StreamName name) {
         return lifetimes.expiresInMs(name);
     }
@@ -234,7 +261,7 @@ public final class StreamDirectory implements Streams {
     public Future<Created> put(StreamName name, Map<Setting, ?> changed) {
         // No round may have looked at an idle stream yet, and a longer lifetime would bring it back.
         KeeperStream known = find(name);
-        Future<Void> expiry = known != null && known.isIdle() ? expireIfDue(known) : null;
+        Future<Void> expiry = known != null && known.isIdle() ? lifetimes.expireIfDue(known) : null;
         return expiry == null ? putInTurn(name, changed) : expiry.compose(decided -> putInTurn(name, changed));
     }
 

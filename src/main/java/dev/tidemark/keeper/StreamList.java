@@ -1,36 +1,46 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
-import dev.tidemark.stream.LiveStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Spliterators;
 import java.util.TreeSet;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
-/** Makes one list of a shard's streams, the idle ones too. It wakes none of them. */
-final class StreamList {
+/** Walks over the names of a shard's streams that have one prefix. An idle stream neither wakes nor gets an object. */
+final class StreamList extends Spliterators.AbstractSpliterator<String> {
     /** No stream sorts before this one, but for hidden ones, which aren't listed. */
     private static final String FIRST_NAME = " ";
 
     private final StreamDirectory directory;
-    private final String after;
-    private final Predicate<String> wanted;
-    private final int limit;
-    private final List<LiveStream> found = new ArrayList<>();
+    private final @Nullable IdleStreams idle;
+    private final String prefix;
+    private final Iterator<String> young;
+    private @Nullable String nextYoung;
+    private @Nullable String nextAwake;
 
-    StreamList(StreamDirectory directory, String after, Predicate<String> wanted, int limit) {
+    private StreamList(StreamDirectory directory, String prefix, String from) {
+        super(Long.MAX_VALUE, ORDERED);
         this.directory = directory;
-        this.after = after;
-        this.wanted = wanted;
-        this.limit = limit;
+        this.prefix = prefix;
+        String first = Collections.max(List.of(prefix, from, FIRST_NAME));
+        idle = directory.idle;
+        young = idle == null ? Collections.emptyIterator() : idle.namesFrom(first);
+        nextYoung = young.hasNext() ? young.next() : null;
+        // A stream that moves meanwhile is awake before it leaves the young ones, so those are asked first.
+        nextAwake = directory.awake.ceilingKey(first);
     }
 
-    List<LiveStream> of(List<String> prefixes) {
-        widest(prefixes).forEach(this::add);
-        return found;
+    /** The names above {@code after} in their order. Each is looked for only when it is needed. */
+    static Stream<String> names(StreamDirectory directory, List<String> prefixes, String after) {
+        return widest(prefixes).stream()
+                .flatMap(prefix -> StreamSupport.stream(new StreamList(directory, prefix, after), false))
+                .filter(name -> !name.equals(after));
     }
 
     /** The prefixes in order, without those whose streams another one has too. */
@@ -44,33 +54,31 @@ final class StreamList {
         return widest;
     }
 
-    private void add(String prefix) {
-        String first = Collections.max(List.of(prefix, after, FIRST_NAME));
-        IdleStreams idle = directory.idle;
-        Iterator<String> young = idle == null ? Collections.emptyIterator() : idle.namesFrom(first);
-        String nextYoung = young.hasNext() ? young.next() : null;
-        // A stream that moves meanwhile is awake before it leaves the young ones, so those are asked first.
-        String nextAwake = directory.awake.ceilingKey(first);
-        while (found.size() < limit) {
+    @Override
+    public boolean tryAdvance(Consumer<? super String> listed) {
+        while (true) {
             String name = nextYoung == null || (nextAwake != null && nextAwake.compareTo(nextYoung) < 0)
                     ? nextAwake
                     : nextYoung;
             if (name == null || !name.startsWith(prefix)) {
-                return;
+                return false;
             }
-            take(name);
-            if (name.equals(nextYoung)) {
+            boolean isYoung = name.equals(nextYoung);
+            if (isYoung) {
                 nextYoung = young.hasNext() ? young.next() : null;
             }
             nextAwake = directory.awake.higherKey(name);
+            if (shows(name, isYoung)) {
+                listed.accept(name);
+                return true;
+            }
         }
     }
 
-    private void take(String name) {
-        KeeperStream stream = name.equals(after) || !wanted.test(name) ? null : directory.find(new StreamName(name));
-        if (stream != null && shows(stream)) {
-            found.add(stream);
-        }
+    /** An idle stream is never a member, so its name is enough. */
+    private boolean shows(String name, boolean isYoung) {
+        KeeperStream awake = directory.awake.get(name);
+        return awake != null ? shows(awake) : isYoung && idle != null && !idle.isBeingCreated(name);
     }
 
     /** False for the members of a spread stream but its head, which stands for all. */

@@ -10,7 +10,7 @@ import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.read.audit.AuditRead;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.read.audit.StreamVerification;
-import dev.tidemark.read.follow.RefusedSubscription;
+import dev.tidemark.read.follow.PendingSubscription;
 import dev.tidemark.read.follow.StreamFeeds;
 import dev.tidemark.read.follow.StreamSubscription;
 import dev.tidemark.read.follow.SubscriptionStart;
@@ -34,6 +34,7 @@ import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -275,16 +276,22 @@ public final class StreamReads implements Reads, Audits.Port {
     @Override
     public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
         EventLoop loop = ports.loops().loop();
-        LiveStream stream = ports.streams().find(name);
-        if (stream == null || stream.isDeleted()) {
-            return refused(subscriber, Problem.noStream(name), loop);
+        Future<@Nullable LiveStream> found = ports.streams().use(name);
+        Supplier<Subscription> begin = () -> subscribe(source(name, found.result()), request, subscriber, loop);
+        if (found.succeeded()) {
+            try {
+                return begin.get();
+            } catch (Problem noStream) {
+                // The subscriber learns that below, once its session has the subscription.
+            }
         }
-        StreamSource source;
-        try {
-            source = source(stream);
-        } catch (Problem deletedMeanwhile) {
-            return refused(subscriber, deletedMeanwhile, loop);
-        }
+        PendingSubscription pending = new PendingSubscription();
+        found.onComplete(decided -> loop.post(() -> pending.begin(subscriber, begin)));
+        return pending;
+    }
+
+    private Subscription subscribe(
+            StreamSource source, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
         // The first events may come long after the request.
         source.countIn(figures, null);
         StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
@@ -306,12 +313,6 @@ public final class StreamReads implements Reads, Audits.Port {
                                 start.gap(),
                                 start.first(),
                                 seams.of(source))));
-    }
-
-    private static Subscription refused(Subscriber subscriber, Problem problem, EventLoop loop) {
-        RefusedSubscription unknown = new RefusedSubscription();
-        loop.post(() -> unknown.start(subscriber, problem));
-        return unknown;
     }
 
     /** The seam from the figures that are known here, without I/O. Any thread. */
@@ -342,28 +343,22 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private <T> Future<T> with(StreamName name, Function<StreamSource, Future<T>> read) {
-        return look(name, source -> {
-            source.stream().used();
-            return read.apply(source);
-        });
+        return read(name, ports.streams().use(name), read);
     }
 
     private <T> Future<T> look(StreamName name, Function<StreamSource, Future<T>> read) {
-        LiveStream stream = ports.streams().find(name);
-        Future<Void> expiry = stream == null ? null : ports.streams().expireIfDue(stream);
-        return expiry == null
-                ? look(name, stream, read)
-                : expiry.compose(decided -> look(name, ports.streams().find(name), read));
+        return read(name, ports.streams().look(name), read);
     }
 
-    private <T> Future<T> look(StreamName name, @Nullable LiveStream stream, Function<StreamSource, Future<T>> read) {
-        if (stream == null || stream.isDeleted()) {
-            return Future.failedFuture(Problem.noStream(name));
+    private <T> Future<T> read(
+            StreamName name, Future<@Nullable LiveStream> found, Function<StreamSource, Future<T>> read) {
+        if (!found.succeeded()) {
+            return found.compose(stream -> read.apply(source(name, stream)));
         }
         try {
-            return read.apply(source(stream));
-        } catch (Problem deletedMeanwhile) {
-            return Future.failedFuture(deletedMeanwhile);
+            return read.apply(source(name, found.result()));
+        } catch (Problem refused) {
+            return Future.failedFuture(refused);
         }
     }
 
@@ -377,6 +372,13 @@ public final class StreamReads implements Reads, Audits.Port {
         StreamSource source = source(stream, ports.searchWorkers());
         source.thinBy(filter);
         return source;
+    }
+
+    private StreamSource source(StreamName name, @Nullable LiveStream found) {
+        if (found == null || found.isDeleted()) {
+            throw Problem.noStream(name);
+        }
+        return source(found);
     }
 
     private StreamSource source(LiveStream stream) {

@@ -196,9 +196,7 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<List<String>> names(List<String> prefixes, String after, int limit) {
-        return Future.succeededFuture(streams.list(prefixes, after, limit).stream()
-                .map(stream -> stream.name().value())
-                .toList());
+        return Future.succeededFuture(streams.names(prefixes, after, limit));
     }
 
     @Override

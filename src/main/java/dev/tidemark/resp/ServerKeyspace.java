@@ -37,14 +37,12 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
 
     @Override
     public Future<Boolean> has(StreamName name) {
-        return Future.succeededFuture(find(name) != null);
+        return streams.look(name).map(stream -> stream != null && !stream.isDeleted());
     }
 
     @Override
     public Future<List<String>> list(List<String> prefixes, String after, int limit) {
-        return Future.succeededFuture(streams.list(prefixes, after, limit).stream()
-                .map(stream -> stream.name().value())
-                .toList());
+        return Future.succeededFuture(streams.names(prefixes, after, limit));
     }
 
     @Override

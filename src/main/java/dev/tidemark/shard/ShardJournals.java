@@ -50,6 +50,11 @@ final class ShardJournals implements GroupStore {
     }
 
     @Override
+    public Future<?> use(StreamName stream) {
+        return ports.directory.streams().use(stream);
+    }
+
+    @Override
     public @Nullable Source source(StreamName name) {
         LiveStream stream = name.isJournal() ? null : ports.directory.streams().find(name);
         Reads reads = stream == null || stream.membership() == null ? ports.reads : ofNode;

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -197,6 +198,26 @@ public final class SpreadChanges implements Streams {
     }
 
     @Override
+    public Future<@Nullable LiveStream> look(StreamName name) {
+        return streams.look(name);
+    }
+
+    @Override
+    public Future<@Nullable LiveStream> use(StreamName name) {
+        return streams.use(name);
+    }
+
+    @Override
+    public List<String> names(List<String> prefixes, String after, int limit) {
+        return streams.names(prefixes, after, limit);
+    }
+
+    @Override
+    public List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
+        return streams.list(prefixes, after, wanted, limit);
+    }
+
+    @Override
     public List<LiveStream> list(List<String> prefixes, String after, int limit) {
         return streams.list(prefixes, after, limit);
     }
@@ -214,11 +235,6 @@ public final class SpreadChanges implements Streams {
     @Override
     public @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
         return streams.prepare(stream, events);
-    }
-
-    @Override
-    public @Nullable Future<Void> expireIfDue(LiveStream stream) {
-        return streams.expireIfDue(stream);
     }
 
     @Override

@@ -192,9 +192,6 @@ public interface LiveStream {
         return false;
     }
 
-    /** Notes that the stream is read, so that its keepers hold on to their memory for a while. */
-    default void used() {}
-
     /**
      * Calls {@code onAdvance} whenever the snapshot has more events, the stream is deleted, or the live log comes or goes. The calls are
      * frequent and come on the keeper's event loop, so {@code onAdvance} only sets a flag and schedules work elsewhere.

@@ -18,9 +18,22 @@ import org.jspecify.annotations.Nullable;
  * {@link dev.tidemark.event.id.Problem}.
  */
 public interface Streams {
-    /** The stream of that name, or null. */
+    /** The stream of that name, or null. Its lifetime may be over, so requests ask {@link #use} or {@link #look}. */
     @Nullable
     LiveStream find(StreamName name);
+
+    /**
+     * The stream that a request finds, or null. Deletes a stream first whose {@code expire_after} is over. The result never fails, and is
+     * there at once unless such an expiry is due.
+     */
+    default Future<@Nullable LiveStream> look(StreamName name) {
+        return Future.<@Nullable LiveStream>succeededFuture(find(name));
+    }
+
+    /** The same as {@link #look}, and keeps the stream awake and in memory for a while. */
+    default Future<@Nullable LiveStream> use(StreamName name) {
+        return look(name);
+    }
 
     /**
      * Lists streams in the order of their names. The time that this takes depends only on the streams that are given.
@@ -38,7 +51,14 @@ public interface Streams {
                 .toList();
     }
 
-    /** Number of the streams that {@link #list} gives for these prefixes. */
+    /** The names of the streams that {@link #list} gives. Makes no object for an idle stream. */
+    default List<String> names(List<String> prefixes, String after, int limit) {
+        return list(prefixes, after, limit).stream()
+                .map(stream -> stream.name().value())
+                .toList();
+    }
+
+    /** Number of all such names. Makes no object for an idle stream either. */
     default long count(List<String> prefixes) {
         return list(prefixes, "", Integer.MAX_VALUE).size();
     }
@@ -83,15 +103,6 @@ public interface Streams {
      * @return null if that is nothing
      */
     default @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
-        return null;
-    }
-
-    /**
-     * Deletes a stream whose {@code expire_after} is over, so that a request doesn't find it any more. Never fails.
-     *
-     * @return null if the time is known not to be over
-     */
-    default @Nullable Future<Void> expireIfDue(LiveStream stream) {
         return null;
     }
 

@@ -29,7 +29,6 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakeLiveLog.Command;
-import dev.tidemark.stream.LiveStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -186,12 +185,7 @@ final class LifeSimulation {
                         .forEach(each -> each.lowestMs = Math.min(each.lowestMs, clock.wallMs()));
             }
             case 22 -> change(name);
-            default -> {
-                LiveStream stream = process.streams.find(name);
-                if (stream != null) {
-                    process.streams.expireIfDue(stream);
-                }
-            }
+            default -> process.streams.look(name);
         }
     }
 

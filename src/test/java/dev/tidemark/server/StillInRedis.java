@@ -51,8 +51,9 @@ final class StillInRedis {
         return replace(
                 Streams.class,
                 streams,
-                (method, arguments) ->
-                        method.equals("find") && !exists((StreamName) arguments[0]) ? Future.succeededFuture() : null);
+                (method, arguments) -> Set.of("find", "look").contains(method) && !exists((StreamName) arguments[0])
+                        ? Future.succeededFuture()
+                        : null);
     }
 
     /** The reads that the port for Redis clients uses. */

@@ -1,6 +1,7 @@
 package dev.tidemark.shard.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,10 +12,15 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.View;
+import dev.tidemark.read.Waker;
+import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.config.Configuration;
@@ -28,12 +34,14 @@ import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -144,6 +152,29 @@ abstract class ShardStateContract {
         nextOwner();
         assertNull(shard.streams().find(ORDERS));
         assertNotEquals(deleted.id(), put(Map.of()).id());
+    }
+
+    @Test
+    void noRequestFindsAStreamWhoseLifetimeIsOver() throws Exception {
+        // No round deletes streams here, because the shard's work hasn't begun.
+        List<StreamName> names = List.of(new StreamName("followed"), new StreamName("taken"), new StreamName("asked"));
+        for (StreamName name : names) {
+            await(shard.streams().put(name, Map.of(Setting.EXPIRE_AFTER, 1_000L)));
+        }
+        long overMs = machine.clock().wallMs() + 1_000;
+        Awaitility.await().until(() -> machine.clock().wallMs() > overMs);
+
+        Promise<String> first = Promise.promise();
+        vertx.runOnContext(here -> shard.figures()
+                .reads()
+                .subscribe(
+                        names.get(0),
+                        new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP),
+                        new Waker(() -> first.tryComplete("hello"), () -> first.tryComplete("refused"))));
+        assertEquals("refused", await(first.future()));
+        assertTrue(await(shard.figures().groups().list(names.get(1)).map(false).otherwise(Problem::isNotFound)));
+        assertFalse(await(new ServerKeyspace(shard.streams()).has(names.get(2))));
+        assertEquals(0, shard.streams().count(List.of("")));
     }
 
     @Test
