@@ -11,7 +11,7 @@ public record GroupId(StreamName stream, String name) {
         GroupLimits.checkName("group", name);
     }
 
-    Problem absent() {
+    public Problem absent() {
         return Problem.notFound("stream '" + stream + "' has no group '" + Problem.quote(name) + "'")
                 .with("group", name);
     }

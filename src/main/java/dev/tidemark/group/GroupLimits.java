@@ -18,11 +18,11 @@ public final class GroupLimits {
     public static final long PROCESS_KEPT_MAX =
             Math.min(1_000_000, Runtime.getRuntime().maxMemory() / 2_000);
 
-    static final int KEPT_BYTES = 250;
+    public static final int KEPT_BYTES = 250;
     /** The last part of {@link #PROCESS_KEPT_MAX}, of which each group gets only {@link #KEPT_IN_RESERVE}. So a few groups can't stop all others. */
-    static final long PROCESS_KEPT_RESERVE = PROCESS_KEPT_MAX / 16;
+    public static final long PROCESS_KEPT_RESERVE = PROCESS_KEPT_MAX / 16;
 
-    static final int KEPT_IN_RESERVE = 100;
+    public static final int KEPT_IN_RESERVE = 100;
     /** Most events or ids of one call. */
     public static final int EVENTS_MAX = 10_000;
 
@@ -37,7 +37,7 @@ public final class GroupLimits {
     private GroupLimits() {}
 
     /** Heap of a consumer, roughly. */
-    static long consumerBytes(String name) {
+    public static long consumerBytes(String name) {
         return 240 + 2L * name.length();
     }
 

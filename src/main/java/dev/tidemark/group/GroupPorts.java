@@ -11,15 +11,15 @@ import dev.tidemark.runtime.MemoryUse;
  * @param loop owns their state
  * @param memory the budget of the whole process
  */
-record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
+public record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
 
     /** Number of pending and dead events in the loaded groups of the process. */
-    long kept() {
+    public long kept() {
         return memory.bytes(MemoryUse.PENDING) / GroupLimits.KEPT_BYTES;
     }
 
     /** Monotonic milliseconds. */
-    long nowMs() {
+    public long nowMs() {
         return Math.floorDiv(clock.monotonicNs(), 1_000_000);
     }
 }

@@ -11,10 +11,10 @@ import org.slf4j.LoggerFactory;
 public final class Notices {
 
     /** Lifetime of a warning about a state, which the next take meets again. */
-    static final long STATE_MS = 60_000;
+    public static final long STATE_MS = 60_000;
 
     /** Lifetime of a warning about a loss. */
-    static final long LOSS_MS = 3_600_000;
+    public static final long LOSS_MS = 3_600_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Notices.class);
     private static final int NOTICES_MAX = 20;
@@ -39,7 +39,7 @@ public final class Notices {
         }
     }
 
-    void clear(Object subject) {
+    public void clear(Object subject) {
         if (!notices.isEmpty()) {
             notices.remove(subject.toString());
         }

@@ -31,7 +31,7 @@ public record Release(
         ids = List.copyOf(ids);
     }
 
-    long deliveriesAfter(long before) {
+    public long deliveriesAfter(long before) {
         return deliveries != null
                 ? deliveries
                 : switch (cause) {

@@ -10,9 +10,9 @@ package dev.tidemark.group;
  */
 public record Tally(long passed, long acknowledged, long filtered, long missed) {
 
-    static final Tally NONE = new Tally(0, 0, 0, 0);
+    public static final Tally NONE = new Tally(0, 0, 0, 0);
 
-    Tally plus(long morePassed, long moreAcknowledged, long moreFiltered, long moreMissed) {
+    public Tally plus(long morePassed, long moreAcknowledged, long moreFiltered, long moreMissed) {
         return new Tally(
                 passed + morePassed, acknowledged + moreAcknowledged, filtered + moreFiltered, missed + moreMissed);
     }

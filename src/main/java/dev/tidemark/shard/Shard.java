@@ -14,7 +14,7 @@ import dev.tidemark.fold.FoldPorts;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.group.Groups;
-import dev.tidemark.group.ShardGroups;
+import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
 import dev.tidemark.keeper.JournalDirectory;

@@ -3,7 +3,7 @@ package dev.tidemark.shard;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.fold.FoldWorkers;
-import dev.tidemark.group.ShardGroups;
+import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.StreamDirectory;

@@ -4,7 +4,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.tier.TierUpload;
+import dev.tidemark.tier.owner.TierUpload;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import java.util.Collection;

@@ -28,7 +28,7 @@ import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.tier.TierUpload;
+import dev.tidemark.tier.owner.TierUpload;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.Objects;

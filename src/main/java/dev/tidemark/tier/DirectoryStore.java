@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.tier.owner.Tombstones;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

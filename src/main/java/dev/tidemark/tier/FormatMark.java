@@ -63,7 +63,7 @@ public final class FormatMark {
     }
 
     /** The format that a store needs for a stream's record. */
-    static int neededFor(String record) {
+    public static int neededFor(String record) {
         try {
             return RecordText.parse(record).storedFormat();
         } catch (IOException damaged) {
@@ -73,7 +73,7 @@ public final class FormatMark {
     }
 
     /** Marks a store for an object in that format, unless it has that mark or needs none. */
-    static void admit(ObjectStore store, int format, Path scratch) throws IOException {
+    public static void admit(ObjectStore store, int format, Path scratch) throws IOException {
         if (format > 1 && format > of(store)) {
             write(store, format, scratch);
         }

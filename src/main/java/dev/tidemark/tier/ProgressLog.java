@@ -5,20 +5,20 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Tells every few seconds how far some long work has come. Short work says nothing. Any thread. */
-final class ProgressLog {
+public final class ProgressLog {
     private static final long EVERY_NS = 5_000_000_000L;
 
     private final Clock clock;
     private final Consumer<String> log;
     private long toldNs;
 
-    ProgressLog(Clock clock, Consumer<String> log) {
+    public ProgressLog(Clock clock, Consumer<String> log) {
         this.clock = clock;
         this.log = log;
         toldNs = clock.monotonicNs();
     }
 
-    synchronized void moved(Supplier<String> state) {
+    public synchronized void moved(Supplier<String> state) {
         long now = clock.monotonicNs();
         if (now - toldNs >= EVERY_NS) {
             toldNs = now;

@@ -15,7 +15,10 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.tier.SegmentChain.Part;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentChain.Part;
+import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,7 +94,7 @@ public final class Restore {
      * @param pruned retention has removed the segments up to here
      * @param needed nobody needs the events before
      */
-    record Backed(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
+    public record Backed(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
 
     /** @param report is told of each stream once that is complete */
     public Restore(ObjectStore store, Consumer<Restored> report) {
@@ -322,7 +325,7 @@ public final class Restore {
     }
 
     /** The streams to restore: of each name the newest one, unless that was deleted. */
-    List<Backed> streams(
+    public List<Backed> streams(
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
         Map<String, List<Part>> parts = new TreeMap<>();

@@ -3,6 +3,7 @@ package dev.tidemark.tier;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.segment.SegmentCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,28 +34,28 @@ public final class SegmentPacker {
     }
 
     /** @param epoch counts the owners of the stream */
-    SegmentPacker(ArchiveCopy copy, long epoch) {
+    public SegmentPacker(ArchiveCopy copy, long epoch) {
         this.copy = copy;
         this.epoch = epoch;
     }
 
     /** Id of the last event that was packed; {@link Position#ZERO} if there is none. */
-    Position through() {
+    public Position through() {
         return blocks.isEmpty() ? Position.ZERO : blocks.get(blocks.size() - 1).last();
     }
 
     /** The {@link StoredFormat} of what was packed. */
-    int format() {
+    public int format() {
         return hasBlocks ? StoredFormat.BLOCKS : 1;
     }
 
     /** True if the segment takes no further events, however well they pack. */
-    boolean isFull() {
+    public boolean isFull() {
         return unpacked >= SEGMENT_BYTES;
     }
 
-    /** The same as {@link Segment#checkpointBytes}, after the last piece. */
-    long checkpointBytes() {
+    /** The same as {@code Segment.checkpointBytes}, after the last piece. */
+    public long checkpointBytes() {
         return checkpointBytes;
     }
 

@@ -15,10 +15,10 @@ import java.util.function.Predicate;
 /** Does the same work for many streams, several at a time, because most of that time is spent waiting for the store. */
 public final class SideBySide {
     /** Number of requests under way. At 30 ms each, that makes 2,000 a second; S3 allows 3,500 writes below one prefix. */
-    static final int THREADS = 64;
+    public static final int THREADS = 64;
 
     /** Number of large elements at a time. These take memory, disk and bandwidth, and gain little from more. */
-    static final int LARGE_THREADS = 8;
+    public static final int LARGE_THREADS = 8;
 
     private SideBySide() {}
 

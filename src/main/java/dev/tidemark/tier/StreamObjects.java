@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param folder start of all names, up to and with the generation and a slash
  */
-record StreamObjects(String folder) {
+public record StreamObjects(String folder) {
     /** Start of the names of all streams. */
-    static final String ROOT = "s/";
+    public static final String ROOT = "s/";
     /** The epoch of a stream that was never kept by a cluster. */
-    static final long EPOCH = 0;
+    public static final long EPOCH = 0;
 
     private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
     private static final Pattern SEGMENT =
@@ -41,7 +41,7 @@ record StreamObjects(String folder) {
 
     private static final String QUEUE = folderOf(StreamName.SHARED_QUEUE);
 
-    static StreamObjects of(StreamId stream) {
+    public static StreamObjects of(StreamId stream) {
         return new StreamObjects(folderOf(stream.name()) + stream.generation() + "/");
     }
 
@@ -50,27 +50,27 @@ record StreamObjects(String folder) {
     }
 
     /** True if an object belongs to the shared queue. */
-    static boolean isOfQueue(String name) {
+    public static boolean isOfQueue(String name) {
         return name.startsWith(QUEUE);
     }
 
     /** The objects that a name belongs to; null if it is the name of something else. */
-    static @Nullable StreamObjects owning(String name) {
+    public static @Nullable StreamObjects owning(String name) {
         Matcher parts = NAME.matcher(name);
         return parts.matches() ? new StreamObjects(parts.group(1)) : null;
     }
 
-    static boolean isRecord(String name) {
+    public static boolean isRecord(String name) {
         return name.endsWith(".json");
     }
 
     /** @param n counts the records of an epoch, from 0 */
-    String record(long epoch, long n) {
+    public String record(long epoch, long n) {
         return folder + "stream/" + number(epoch) + "-" + number(n) + ".json";
     }
 
     /** The name of the record that takes the place of the newest one, which is null if there is none. */
-    String recordAfter(@Nullable String newest, long epoch) {
+    public String recordAfter(@Nullable String newest, long epoch) {
         String start = folder + "stream/" + number(epoch) + "-";
         if (newest == null || !newest.startsWith(start)) {
             return record(epoch, 0);
@@ -85,7 +85,7 @@ record StreamObjects(String folder) {
     }
 
     /** The start of a name, up to and with its last slash. */
-    static String folderOf(String name) {
+    public static String folderOf(String name) {
         return name.substring(0, name.lastIndexOf('/') + 1);
     }
 
@@ -94,7 +94,7 @@ record StreamObjects(String folder) {
         return new String(store.get(object.name(), 0, (int) object.bytes()), StandardCharsets.UTF_8);
     }
 
-    String segment(Range range) {
+    public String segment(Range range) {
         String day = Instant.ofEpochMilli(Math.min(range.through.ms(), LAST_MS))
                 .atZone(ZoneOffset.UTC)
                 .toLocalDate()
@@ -104,16 +104,16 @@ record StreamObjects(String folder) {
     }
 
     /** Start of the names that {@link #pruned(Position)} makes. */
-    String pruned() {
+    public String pruned() {
         return folder + "pruned/";
     }
 
-    String pruned(Position through) {
+    public String pruned(Position through) {
         return pruned() + text(through);
     }
 
     /** The position in a name that {@link #pruned} made; {@link Position#ZERO} if it is another one. */
-    static Position prunedThrough(String name) {
+    public static Position prunedThrough(String name) {
         Matcher parts = PRUNED.matcher(name);
         return parts.matches()
                 ? new Position(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2)))
@@ -131,9 +131,9 @@ record StreamObjects(String folder) {
      * @param through the last id
      * @param epoch counts the owners of the stream
      */
-    record Range(Position after, Position through, long epoch) {
+    public record Range(Position after, Position through, long epoch) {
         /** The range in the name of a segment; null if that isn't one. */
-        static @Nullable Range of(String name) {
+        public static @Nullable Range of(String name) {
             Matcher parts = SEGMENT.matcher(name);
             return parts.matches()
                     ? new Range(

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The objects of all streams in a tier, as one listing found them.
  *
- * @param sameLiveLog true if all owners had the same live log, as those in a cluster have; see {@link SegmentChain#of}
+ * @param sameLiveLog true if all owners had the same live log, as those in a cluster have; see {@code SegmentChain.of}
  */
 public record TierListing(List<ObjectStore.Stored> objects, boolean sameLiveLog) {
     /** Lists a tier of any kind. Blocks. */

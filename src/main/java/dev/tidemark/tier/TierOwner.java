@@ -67,7 +67,7 @@ public final class TierOwner {
     }
 
     /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */
-    boolean isAppointed() {
+    public boolean isAppointed() {
         return shardEpoch > 0;
     }
 
@@ -88,7 +88,7 @@ public final class TierOwner {
     }
 
     /** The listing that uploads go on from. */
-    TierListing listForUploads() throws IOException {
+    public TierListing listForUploads() throws IOException {
         TierListing listing = restored == null ? TierListing.of(store, isAppointed()) : restored;
         restored = null;
         return listing;
@@ -107,7 +107,7 @@ public final class TierOwner {
     }
 
     /** The claims that {@link #newest} has seen, and that can be deleted. */
-    List<String> outdated() {
+    public List<String> outdated() {
         return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream()
                 .map(ObjectStore.Stored::name)
                 .toList();
@@ -136,7 +136,7 @@ public final class TierOwner {
      *
      * @throws IOException if the tier isn't ours any more
      */
-    void leave(StopMark mark) throws IOException {
+    public void leave(StopMark mark) throws IOException {
         String newest = newest();
         if (!newest.equals(name)) {
             throw lostTo(newest);
@@ -178,7 +178,7 @@ public final class TierOwner {
      * Returns our epoch. A single server stores a new claim at each start, which outbids a mark of its last stop that is still on its way. A
      * shard's server has called {@link #succeed} at its start, and never takes the tier back.
      */
-    long begin(String newest) throws IOException {
+    public long begin(String newest) throws IOException {
         if (name.isEmpty() || !newest.equals(name)) {
             if (isAppointed()) {
                 throw lostTo(newest);
@@ -214,7 +214,7 @@ public final class TierOwner {
     }
 
     /** Notes in the data directory of a single server that it has owned a tier, for {@link #whyOutdated}. */
-    void remember() {
+    public void remember() {
         try {
             if (!isAppointed()) {
                 Disk.replace(data.resolve(OWNED), server + "\n", true);
@@ -230,7 +230,7 @@ public final class TierOwner {
     }
 
     /** @throws IOException if another server has taken the tier over, or if a shard's claim is gone */
-    void check() throws IOException {
+    public void check() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         // Only a later owner can have begun a format that we don't read.
         fenced |= FormatMark.formatOf(listing) > StoredFormat.newest();

@@ -1,4 +1,4 @@
-/** Copies of archives in an object store: segments, their names, backup and restore. */
+/** Copies of archives in an object store: the stores, the names of objects, backup and restore. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.tier;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.RunningServer;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.InetAddress;

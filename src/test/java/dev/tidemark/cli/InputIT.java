@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.Program;
-import dev.tidemark.server.RunningServer;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Program;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

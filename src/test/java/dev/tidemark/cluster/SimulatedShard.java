@@ -4,7 +4,7 @@ import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.tier.SimulatedSegments;
+import dev.tidemark.tier.owner.SimulatedSegments;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.fold.TrimRule;
-import dev.tidemark.tier.SimulatedSegments.Upload;
+import dev.tidemark.tier.owner.SimulatedSegments.Upload;
 import java.util.Random;
 
 /**

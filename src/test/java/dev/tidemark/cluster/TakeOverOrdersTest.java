@@ -8,7 +8,7 @@ import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.fold.TrimRule;
-import dev.tidemark.tier.SimulatedSegments.Upload;
+import dev.tidemark.tier.owner.SimulatedSegments.Upload;
 import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;

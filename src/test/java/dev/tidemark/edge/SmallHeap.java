@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.GroupAt;
-import dev.tidemark.server.ServerProcess;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupAt;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -12,7 +12,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.fold.YoungSimulation.Mutant;
 import dev.tidemark.shard.interim.Voucher;
-import dev.tidemark.tier.ShardRecords;
+import dev.tidemark.tier.owner.ShardRecords;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.GroupAt;
-import dev.tidemark.server.ServerProcess;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;

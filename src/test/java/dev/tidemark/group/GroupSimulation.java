@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.JournalCodec;
+import dev.tidemark.group.journal.JournalRecord;
 import dev.tidemark.read.World;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;

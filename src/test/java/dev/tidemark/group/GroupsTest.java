@@ -10,6 +10,8 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.journal.JournalCodec;
+import dev.tidemark.group.journal.JournalRecord;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.server.SelfSigned;
+import dev.tidemark.support.SelfSigned;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetServerOptions;

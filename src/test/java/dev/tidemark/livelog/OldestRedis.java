@@ -1,7 +1,7 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.livelog.process.RedisBinary;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.archive.Trees;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

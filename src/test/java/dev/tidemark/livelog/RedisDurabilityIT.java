@@ -17,7 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisSettings;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLink;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;

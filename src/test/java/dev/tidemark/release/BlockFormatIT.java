@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.Command;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.Command;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.Backup;
 import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.json.JsonObject;

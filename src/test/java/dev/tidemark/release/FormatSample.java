@@ -2,8 +2,8 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.tidemark.server.Command;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.Command;
+import dev.tidemark.support.ServerProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

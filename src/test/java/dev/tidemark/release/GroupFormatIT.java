@@ -3,10 +3,10 @@ package dev.tidemark.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.server.Api;
-import dev.tidemark.server.Command;
-import dev.tidemark.server.GroupAt;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.Command;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.Command;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.Command;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.tidemark.release;
 
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.ServerProcess;
 
 /** This build refuses the next format, and says so. */
 class NewerFormatIT extends NewerFormatContract {

@@ -3,7 +3,7 @@ package dev.tidemark.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
-import dev.tidemark.server.Api;
-import dev.tidemark.server.Command;
-import dev.tidemark.server.ServerProcess;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.Command;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.server.Api;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;

@@ -4,6 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.SkippedTests;
+import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.http.RawClient;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.Crowd;
+import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;

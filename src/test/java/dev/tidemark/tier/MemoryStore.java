@@ -9,8 +9,8 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Objects in memory. */
-final class MemoryStore implements ObjectStore {
-    final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
+public final class MemoryStore implements ObjectStore {
+    public final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
 
     @Override
     public void put(String name, Path content) throws IOException {

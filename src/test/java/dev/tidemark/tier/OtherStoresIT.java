@@ -2,7 +2,7 @@ package dev.tidemark.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

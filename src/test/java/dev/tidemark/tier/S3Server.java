@@ -1,7 +1,7 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.server.Program;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

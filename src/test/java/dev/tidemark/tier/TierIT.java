@@ -32,6 +32,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.append.ProducerHistory;
+import dev.tidemark.tier.owner.Tier;
+import dev.tidemark.tier.owner.TierUpload;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;

@@ -13,6 +13,8 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.tier.owner.Tier;
+import dev.tidemark.tier.owner.TierUpload;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

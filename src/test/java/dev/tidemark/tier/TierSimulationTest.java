@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.fold.Simulation;
+import dev.tidemark.tier.owner.TombstoneSimulation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

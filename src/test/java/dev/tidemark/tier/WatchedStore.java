@@ -9,15 +9,15 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** A store in memory that counts its requests, and fails those that a test chooses. Any thread. */
-final class WatchedStore implements ObjectStore {
-    final MemoryStore memory = new MemoryStore();
+public final class WatchedStore implements ObjectStore {
+    public final MemoryStore memory = new MemoryStore();
     /** Chooses the requests that fail, by kind and name. */
-    volatile BiPredicate<String, String> fails = (kind, name) -> false;
+    public volatile BiPredicate<String, String> fails = (kind, name) -> false;
 
     private final Map<String, Integer> requests = new TreeMap<>();
 
     /** The numbers of PUT, GET, LIST and DELETE since the last call. */
-    synchronized Map<String, Integer> takeRequests() {
+    public synchronized Map<String, Integer> takeRequests() {
         Map<String, Integer> taken = new TreeMap<>(requests);
         requests.clear();
         return taken;

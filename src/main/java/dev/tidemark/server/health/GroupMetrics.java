@@ -2,7 +2,7 @@ package dev.tidemark.server.health;
 
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.group.GroupInfo;
-import dev.tidemark.group.ShardGroups;
+import dev.tidemark.group.delivery.ShardGroups;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;

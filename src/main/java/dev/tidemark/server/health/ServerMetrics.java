@@ -13,7 +13,7 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.runtime.DurationHistogram;
 import dev.tidemark.shard.ShardFigures;
-import dev.tidemark.tier.TierFigures;
+import dev.tidemark.tier.owner.TierFigures;
 import dev.tidemark.tier.sync.TierSync;
 import java.util.List;
 

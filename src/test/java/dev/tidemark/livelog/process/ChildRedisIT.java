@@ -14,7 +14,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.server.TestJvms;
+import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;

@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.server.MemoryTaker;
-import dev.tidemark.server.ServerProcess;
+import dev.tidemark.support.MemoryTaker;
+import dev.tidemark.support.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

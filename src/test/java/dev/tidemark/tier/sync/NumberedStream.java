@@ -16,7 +16,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StripeSnapshot;
 import dev.tidemark.tier.StopMark;
-import dev.tidemark.tier.TierUpload;
+import dev.tidemark.tier.owner.TierUpload;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;

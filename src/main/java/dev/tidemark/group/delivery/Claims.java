@@ -1,0 +1,144 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Pinned;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.group.Claim;
+import dev.tidemark.group.Claimed;
+import dev.tidemark.group.journal.Mark;
+import dev.tidemark.runtime.Lease;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs one {@link Claim}. The events are read first; then the claim is decided again, from the state of that moment. One event loop. */
+final class Claims {
+
+    private static final int LOOKS_EACH = 10;
+
+    private final Ledger ledger;
+    private final Group group;
+    private final Verbs verbs;
+    private final Claim claim;
+
+    /** The first pending event that wasn't looked at. */
+    private Position next = Position.ZERO;
+
+    Claims(Ledger ledger, Group group, Verbs verbs, Claim claim) {
+        this.ledger = ledger;
+        this.group = group;
+        this.verbs = verbs;
+        this.claim = claim;
+    }
+
+    /** @param handed counts the events until the caller has them */
+    Future<Claimed> run(Lease handed) {
+        verbs.admit(claim.consumer());
+        if (claim.kind() == Claim.Kind.OWN) {
+            var unused = verbs.meet(claim.consumer());
+        }
+        List<Position> ids = candidates();
+        return ledger.withPage(0, false, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
+                .compose(found -> ledger.has(group)
+                        ? ledger.answer(decide(ids, found, handed))
+                        : ledger.journal
+                                .stored()
+                                .compose(stored ->
+                                        Future.failedFuture(ledger.id(group).absent())));
+    }
+
+    private boolean isListed() {
+        return claim.kind() == Claim.Kind.LISTED || claim.kind() == Claim.Kind.FORCED;
+    }
+
+    /** True if the claim is a delivery of which the group allows only so many. It then follows the rules of a take. */
+    private boolean isLimited() {
+        return claim.counts() && claim.deliveries() == null && group.settings.deliveriesMax() != Units.NONE;
+    }
+
+    /** The events to read. Those that have used up their deliveries die here, so that the claim goes on behind them. */
+    private List<Position> candidates() {
+        List<Position> ids = new ArrayList<>();
+        List<Kept> usedUp = new ArrayList<>();
+        int room = isListed() ? Integer.MAX_VALUE : claim.max();
+        long looksLeft = claim.kind() == Claim.Kind.ANY ? (long) LOOKS_EACH * claim.max() : Long.MAX_VALUE;
+        for (Position id : isListed()
+                ? claim.ids()
+                : group.pending.tailMap(claim.from(), true).keySet()) {
+            if (room == 0 || looksLeft-- == 0) {
+                next = id;
+                break;
+            }
+            if (!qualifies(id)) {
+                continue;
+            }
+            Kept limited = isLimited() ? group.pending.get(id) : null;
+            boolean alone = limited != null && group.goesAlone(limited);
+            if (limited != null && group.isUsedUp(limited)) {
+                usedUp.add(limited);
+            } else if (alone && !ids.isEmpty()) {
+                next = id;
+                break;
+            } else {
+                ids.add(id);
+                room = alone ? 0 : room - 1;
+            }
+        }
+        usedUp.forEach(verbs::bury);
+        return ids;
+    }
+
+    private boolean qualifies(Position id) {
+        Kept kept = group.pending.get(id);
+        return kept == null
+                ? claim.kind() == Claim.Kind.FORCED
+                        && !group.keeps(id)
+                        && group.roomToKeep() > 0
+                        && !id.equals(ledger.source.finish())
+                : qualifies(kept);
+    }
+
+    private boolean qualifies(Kept kept) {
+        return claim.kind() == Claim.Kind.OWN
+                ? kept.mark.consumer().equals(claim.consumer())
+                : kept.mark.isIdle(claim.idleMsMin(), ledger.ports.clock().wallMs());
+    }
+
+    private Claimed decide(List<Position> ids, Fetch found, Lease handed) {
+        verbs.stopAt(found.gone);
+        Gap loss = group.stoppingLoss();
+        if (loss != null) {
+            throw verbs.stoppedByPending(loss);
+        }
+        long wallMs = ledger.ports.clock().wallMs();
+        Long wantedMs = claim.givenMs();
+        long givenMs = wantedMs == null || wantedMs < 0 ? wallMs : Math.min(wantedMs, wallMs);
+        List<Slice> events = new ArrayList<>();
+        for (Position id : ids) {
+            Slice event = found.events.get(id);
+            if (event != null && qualifies(id)) {
+                hand(id, givenMs);
+                events.add(event);
+            } else if (event == null && !found.gone.containsKey(id)) {
+                next = next.equals(Position.ZERO) ? id : Position.min(next, id);
+            }
+        }
+        List<Position> gone = claim.kind() == Claim.Kind.OWN
+                ? found.gone.keySet().stream().filter(this::qualifies).toList()
+                : verbs.miss(found.gone.keySet());
+        handed.hold(Pinned.bytes(events));
+        return new Claimed(events, gone, next);
+    }
+
+    private void hand(Position id, long givenMs) {
+        var unused = verbs.meet(claim.consumer());
+        Kept kept = group.pending.get(id);
+        Long wanted = claim.deliveries();
+        long before = kept == null ? 1 : kept.mark.deliveries();
+        long deliveries = wanted != null ? wanted : claim.counts() && before < Long.MAX_VALUE ? before + 1 : before;
+        verbs.mark(id, Mark.held(claim.consumer(), deliveries, givenMs, 0));
+        verbs.count(kept == null ? 1 : 0, 0, 0, 0);
+    }
+}

@@ -1,0 +1,296 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.Reads;
+import io.vertx.core.Future;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The part of a stream above a group's position that has been read ahead. One event loop, and one read at a time. */
+final class Feed {
+
+    private static final int PAGE_EVENTS = 1_024;
+
+    /** Small enough to be filtered in one turn of the event loop. */
+    static final long PAGE_BYTES = 256 << 10;
+
+    /**
+     * A stretch of the stream: events to give, a gap, or else events that don't match.
+     *
+     * @param count number of events in the gap, or of those that don't match
+     * @param through the group's position behind it, with the ordinal of {@code Change.Place}
+     */
+    private record Item(@Nullable Slice events, @Nullable Gap gap, long count, Position through, long ordinal) {
+
+        boolean isSkipped() {
+            return events == null && gap == null;
+        }
+    }
+
+    /** The things that a take has passed. */
+    static final class Passed {
+        final List<Slice> events = new ArrayList<>();
+        final List<Gap> gaps = new ArrayList<>();
+        long filtered;
+        long missed;
+
+        /** Null if nothing was passed. */
+        @Nullable
+        Position position;
+
+        long ordinal;
+    }
+
+    private final Source source;
+    private final @Nullable Sieve sieve;
+    private final Deque<Item> items = new ArrayDeque<>();
+    private int events;
+    private long bytes;
+
+    /** The end of the last item. */
+    private Position through;
+
+    private long ordinal;
+
+    /** Gaps that no event has followed yet. */
+    private final Deque<Gap> open = new ArrayDeque<>();
+
+    /** The gaps that reach above {@link #through}, and that are told already or among the items. */
+    private final Set<KnownGap> known;
+
+    private Reads.@Nullable Scan scan;
+    private long scanAsk;
+
+    /** The greatest {@code ask} with which a scan began that has reached the stream's end. */
+    long endAsk = -1;
+
+    Feed(Source source, Group group) {
+        this.source = source;
+        String filter = group.settings.filter();
+        sieve = filter == null ? null : new Sieve(Filter.parse(filter));
+        known = new HashSet<>(group.known);
+        through = group.position;
+        ordinal = group.ordinal;
+        if (group.reset) {
+            items.add(new Item(null, new Gap(Position.ZERO, Position.ZERO, Gap.Reason.RESET), 0, through, ordinal));
+        }
+    }
+
+    /** Heap of the pages that the feed keeps. */
+    long keptBytes() {
+        long kept = scan == null ? 0 : scan.keptBytes();
+        Chunk last = null;
+        for (Item item : items) {
+            if (item.events != null && item.events.chunk() != last) {
+                last = item.events.chunk();
+                kept += last.heapBytes();
+            }
+        }
+        return kept;
+    }
+
+    /** True if more reading wouldn't change a take. */
+    boolean suffices(int eventsMax, long bytesMax, boolean stopsAtGap) {
+        return events >= eventsMax
+                || (events > 0 && bytes >= bytesMax)
+                || (stopsAtGap && items.stream().anyMatch(item -> item.gap != null));
+    }
+
+    /** True if there are events or gaps. Neighbouring stretches without a match are one item. */
+    boolean hasNews() {
+        return items.size() > 1 || (!items.isEmpty() && !items.element().isSkipped());
+    }
+
+    /** The gap that comes before all events; null if there is none. */
+    @Nullable
+    Gap gapAhead() {
+        return items.stream()
+                .filter(item -> !item.isSkipped())
+                .findFirst()
+                .map(Item::gap)
+                .orElse(null);
+    }
+
+    /** True if the stream has events within {@link #gapAhead}. */
+    boolean hasEventsWithin(Gap gap) {
+        return items.stream()
+                .anyMatch(item -> item.events != null && !item.events.first().isAfter(gap.to()));
+    }
+
+    /** The position up to which nothing matches; null if that is the group's. */
+    @Nullable
+    Position skippable() {
+        return !items.isEmpty() && items.element().isSkipped() ? items.element().through : null;
+    }
+
+    // ---- reading
+
+    /**
+     * Reads one more page. Fails if a part of the stream is away; nothing of that page counts then.
+     *
+     * @param ask rises whenever the stream's end has to be looked at again
+     */
+    Future<Void> read(long ask) {
+        Reads.Scan begun = scan;
+        scan = null;
+        if (begun == null) {
+            scanAsk = ask;
+            open.clear();
+        }
+        return (begun == null ? source.above(through) : Future.succeededFuture(begun))
+                .compose(reading -> Pages.next(source, reading, PAGE_EVENTS, PAGE_BYTES)
+                        .compose(page -> {
+                            if (!page.complete() && !page.end()) {
+                                return Future.failedFuture(Pages.away(source));
+                            }
+                            add(page);
+                            scan = page.end() ? null : reading;
+                            endAsk = page.end() && page.complete() ? scanAsk : endAsk;
+                            return page.complete() ? Future.succeededFuture() : Future.failedFuture(Pages.away(source));
+                        }));
+    }
+
+    private void add(ReadPage page) {
+        for (Gap part : page.gaps()) {
+            Gap gap = source.whole(part);
+            KnownGap same = KnownGap.of(gap);
+            if (!known.contains(same) && open.stream().map(KnownGap::of).noneMatch(same::equals)) {
+                open.add(gap);
+            }
+        }
+        for (Slice slice : page.events()) {
+            Slice rest = slice;
+            while (!rest.isEmpty()) {
+                addGapsBelow(rest);
+                Slice run = open.isEmpty() ? rest : rest.through(open.element().from());
+                addEvents(run);
+                rest = new Slice(rest.chunk(), run.to(), rest.to());
+            }
+        }
+        // Another scan tells a gap again unless the cursor has passed it.
+        while (page.end()
+                && page.complete()
+                && !open.isEmpty()
+                && open.element().to().isAfter(through)
+                && !open.element().to().isAfter(page.cursor().position())) {
+            Gap gap = open.remove();
+            addGap(gap, gap.events(), gap.to());
+        }
+    }
+
+    /** In a spread stream, other members have events within a gap. So a gap takes the position no further than to the next event. */
+    private void addGapsBelow(Slice next) {
+        Position below = source.id().generation().lastBelow(next.first());
+        while (!open.isEmpty() && open.element().from().isBefore(next.first())) {
+            Gap gap = open.remove();
+            boolean countable = gap.events() == 0
+                    && ordinal >= 0
+                    && source.lastOrdinal() >= 0
+                    && (open.isEmpty() || !open.element().from().isBefore(next.first()));
+            long count = countable ? next.chunk().ordinal(next.from()) - ordinal - 1 : gap.events();
+            addGap(gap, count, Position.max(through, Position.min(gap.to(), below)));
+        }
+    }
+
+    private void addGap(Gap gap, long count, Position behind) {
+        through = behind;
+        known.removeIf(passed -> !passed.to().isAfter(behind));
+        known.addAll(KnownGap.above(behind, List.of(gap)));
+        ordinal = -1;
+        items.add(new Item(null, gap, Math.max(1, count), through, ordinal));
+    }
+
+    /** A group passes the finish of its stream without giving it. */
+    private void addEvents(Slice run) {
+        boolean finishes = Finish.is(run.chunk().type(run.to() - 1));
+        addData(new Slice(run.chunk(), run.from(), run.to() - (finishes ? 1 : 0)));
+        if (finishes) {
+            skip(new Slice(run.chunk(), run.to() - 1, run.to()), 0);
+        }
+    }
+
+    private void addData(Slice all) {
+        int from = all.from();
+        for (Slice kept : all.isEmpty() ? List.<Slice>of() : sieve == null ? List.of(all) : sieve.keep(List.of(all))) {
+            skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
+            reach(kept);
+            items.add(new Item(kept, null, 0, through, ordinal));
+            events += kept.count();
+            bytes += kept.jsonBytes();
+            from = kept.to();
+        }
+        skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
+    }
+
+    private void skip(Slice skipped, int filtered) {
+        if (!skipped.isEmpty()) {
+            reach(skipped);
+            long before = !items.isEmpty() && items.getLast().isSkipped() ? items.removeLast().count : 0;
+            items.add(new Item(null, null, before + filtered, through, ordinal));
+        }
+    }
+
+    private void reach(Slice slice) {
+        through = slice.last();
+        ordinal = slice.chunk().ordinal(slice.to() - 1);
+    }
+
+    // ---- taking
+
+    /** Removes up to {@code eventsMax} events, the gaps before them, and all that doesn't match around them. */
+    Passed take(int eventsMax, long bytesMax, boolean stopsAtGap) {
+        Passed passed = new Passed();
+        int eventsEnd = events - eventsMax;
+        long bytesEnd = bytes - bytesMax;
+        while (!items.isEmpty()) {
+            Item item = items.element();
+            boolean full = events <= eventsEnd || (bytes <= bytesEnd && !passed.events.isEmpty());
+            if (!item.isSkipped() && (full || (item.gap != null && stopsAtGap))) {
+                break;
+            }
+            items.remove();
+            if (item.events != null) {
+                takeEvents(item, item.events, events - eventsEnd, bytesEnd, passed);
+                continue;
+            }
+            if (item.gap == null) {
+                passed.filtered += item.count;
+            } else {
+                passed.gaps.add(item.gap);
+                passed.missed += item.count;
+            }
+            passed.position = item.through;
+            passed.ordinal = item.ordinal;
+        }
+        return passed;
+    }
+
+    private void takeEvents(Item item, Slice all, int eventsMax, long bytesEnd, Passed passed) {
+        Chunk chunk = all.chunk();
+        int to = all.from();
+        do {
+            bytes -= chunk.jsonLength(to++);
+        } while (to < all.to() && to - all.from() < eventsMax && bytes > bytesEnd);
+        events -= to - all.from();
+        passed.events.add(new Slice(chunk, all.from(), to));
+        passed.position = chunk.position(to - 1);
+        passed.ordinal = chunk.ordinal(to - 1);
+        if (to < all.to()) {
+            items.addFirst(new Item(new Slice(chunk, to, all.to()), null, 0, item.through, item.ordinal));
+        }
+    }
+}

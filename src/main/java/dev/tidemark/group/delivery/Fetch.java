@@ -1,0 +1,149 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Pinned;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Source;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Reads events by their ids. Ids that lie close together share a page. One event loop. */
+final class Fetch {
+
+    private static final int PAGE_EVENTS_MIN = 32;
+
+    /** The events that were found, each in a slice of its own. */
+    final Map<Position, Slice> events = new HashMap<>();
+
+    /** The ids that the stream doesn't have, with the reason. */
+    final NavigableMap<Position, Gap.Reason> gone = new TreeMap<>();
+
+    private final Source source;
+    private final EventLoop loop;
+    private final NavigableSet<Position> wanted;
+    private final Promise<Fetch> done = Promise.promise();
+    private final ClientMemory memory;
+    /** Covers the next page, and the events so far. Null if no events are kept. */
+    private final @Nullable Lease room;
+
+    private long bytesLeft;
+
+    private Fetch(Ledger ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
+        source = ledger.source;
+        loop = ledger.ports.loop();
+        memory = ledger.ports.memory();
+        this.room = room;
+        wanted = new TreeSet<>(ids);
+        bytesLeft = bytesMax;
+    }
+
+    /**
+     * Stops after the event that reaches {@code bytesMax}, or sooner if memory is short. So the highest ids may be neither found nor gone. Fails if a
+     * part is away.
+     *
+     * @param room has the size of a page, and grows with the events
+     */
+    static Future<Fetch> of(Ledger ledger, Collection<Position> ids, long bytesMax, Lease room) {
+        return new Fetch(ledger, ids, bytesMax, room).run();
+    }
+
+    /** Those of the ids that the stream doesn't have. */
+    static Future<Set<Position>> goneAmong(Ledger ledger, Collection<Position> ids) {
+        return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
+    }
+
+    private Future<Fetch> run() {
+        seek();
+        return done.future();
+    }
+
+    /** Keeps events, but not the rest of their page. */
+    private void keep(List<Slice> found) {
+        if (room != null) {
+            List<Slice> kept = Pinned.compact(found);
+            kept.forEach(event -> events.put(event.first(), event));
+            room.hold(room.bytes() + Pinned.bytes(kept));
+        }
+    }
+
+    private void seek() {
+        if (wanted.isEmpty() || (!events.isEmpty() && (bytesLeft <= 0 || !memory.hasSpare()))) {
+            done.complete(this);
+        } else {
+            source.above(source.id().generation().lastBelow(wanted.first())).onComplete(this::next, done::fail);
+        }
+    }
+
+    private void next(Reads.Scan scan) {
+        Pages.next(source, scan, Math.max(PAGE_EVENTS_MIN, wanted.size()), Feed.PAGE_BYTES)
+                .onComplete(page -> read(scan, page), done::fail);
+    }
+
+    private void read(Reads.Scan scan, ReadPage page) {
+        int before = wanted.size();
+        List<Slice> found = new ArrayList<>();
+        for (Slice slice : page.events()) {
+            for (int i = slice.from();
+                    i < slice.to() && (bytesLeft > 0 || (events.isEmpty() && found.isEmpty()));
+                    i++) {
+                Position id = slice.chunk().position(i);
+                if (page.complete()) {
+                    pass(id.previous(), page);
+                }
+                // An incomplete page doesn't tell whether earlier ones are gone. The lowest id is always decided first.
+                if (!wanted.isEmpty() && wanted.first().equals(id) && wanted.remove(id)) {
+                    found.add(new Slice(slice.chunk(), i, i + 1));
+                    bytesLeft -= slice.chunk().jsonLength(i);
+                }
+            }
+        }
+        keep(found);
+        if (page.complete() && (bytesLeft > 0 || events.isEmpty())) {
+            pass(page.bounded() ? Position.MAX : page.cursor().position(), page);
+        }
+        if (wanted.size() < before) {
+            // The next wanted event may be far away.
+            if (wanted.isEmpty()) {
+                seek();
+            } else {
+                loop.postInTurn(this::seek);
+            }
+        } else if (page.end() || !page.complete()) {
+            done.fail(Pages.away(source));
+        } else {
+            loop.postInTurn(() -> next(scan));
+        }
+    }
+
+    /** Notes that the read has come to a position without the wanted events up to there. */
+    private void pass(Position through, ReadPage page) {
+        while (!wanted.isEmpty() && !wanted.first().isAfter(through)) {
+            Position id = Objects.requireNonNull(wanted.pollFirst());
+            gone.put(
+                    id,
+                    page.gaps().stream()
+                            .filter(gap -> id.isAfter(gap.from()) && !id.isAfter(gap.to()))
+                            .map(Gap::reason)
+                            .findFirst()
+                            .orElse(Gap.Reason.LOST));
+        }
+    }
+}

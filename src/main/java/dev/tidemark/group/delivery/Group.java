@@ -1,0 +1,270 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.GroupPorts;
+import dev.tidemark.group.GroupSettings;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.State;
+import dev.tidemark.group.Tally;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.group.journal.Mark;
+import dev.tidemark.group.journal.RecordPacker;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one group. All that is stored changes through {@link #apply}, in a replay and afterwards alike. One event loop. */
+final class Group {
+
+    private static final int ALONE_FROM = 3;
+
+    final String name;
+    private final GroupPorts ports;
+
+    GroupSettings settings = GroupSettings.DEFAULT;
+    Position position = Position.ZERO;
+
+    /** See {@link Change.Place}. */
+    long ordinal = -1;
+
+    boolean reset;
+    List<KnownGap> known = List.of();
+    Tally tally = Tally.NONE;
+
+    final NavigableMap<Position, Kept> pending = new TreeMap<>();
+    final NavigableMap<Position, Kept> dead = new TreeMap<>();
+    final Map<String, Holder> consumers = new LinkedHashMap<>();
+
+    // Each pending event is in one of these three.
+
+    /** In the order in which {@code ack_wait} ends. */
+    final Set<Kept> held = new LinkedHashSet<>();
+
+    final NavigableSet<Kept> delayed =
+            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
+    final NavigableSet<Kept> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
+
+    /** The position behind which lost records may have given events out; null if the replay has missed none. */
+    @Nullable
+    Position doubted;
+
+    /** Heap of the {@link #consumers}. */
+    long consumerBytes;
+
+    /** A pending event that was found gone, and that stays pending because of {@code on_gap: stop}. Not stored: the next read finds it again. */
+    @Nullable
+    Gap gone;
+
+    Group(String name, GroupPorts ports) {
+        this.name = name;
+        this.ports = ports;
+    }
+
+    int keptCount() {
+        return pending.size() + dead.size();
+    }
+
+    boolean keeps(Position id) {
+        return pending.containsKey(id) || dead.containsKey(id);
+    }
+
+    /** True if the event may not be given again. */
+    boolean isUsedUp(Kept kept) {
+        return settings.deliveriesMax() != Units.NONE && kept.mark.deliveries() >= settings.deliveriesMax();
+    }
+
+    /** True if the event's next delivery has no other event. So one bad event doesn't take its batch with it. */
+    boolean goesAlone(Kept kept) {
+        return kept.mark.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
+    }
+
+    void apply(Change change) {
+        if (change instanceof Change.Hold hold) {
+            hold(hold.ids(), hold.mark());
+        } else if (change instanceof Change.Forget forget) {
+            forget.ids().forEach(this::remove);
+        } else if (change instanceof Change.Place place) {
+            place(place);
+        } else if (change instanceof Change.Know know) {
+            known = know.gaps();
+        } else if (change instanceof Change.Count count) {
+            tally = count.tally();
+        } else if (change instanceof Change.Define define) {
+            settings = define.settings();
+        } else if (change instanceof Change.Join join) {
+            holder(join.consumer()).seenMs = ports.nowMs();
+        } else if (change instanceof Change.Leave leave) {
+            Holder holder = consumers.get(leave.consumer());
+            if (holder != null && holder.pending == 0) {
+                consumers.remove(leave.consumer());
+                consumerBytes -= GroupLimits.consumerBytes(leave.consumer());
+            }
+        }
+    }
+
+    private void place(Change.Place place) {
+        Position from = place.from();
+        if (from != null && !from.equals(position)) {
+            Position safe = Position.min(from, position);
+            doubted = doubted == null ? safe : Position.min(doubted, safe);
+        }
+        position = place.position();
+        if (!known.isEmpty()) {
+            known = known.stream().filter(gap -> gap.to().isAfter(position)).toList();
+        }
+        ordinal = place.ordinal();
+        reset = place.reset();
+    }
+
+    private Holder holder(String consumer) {
+        Holder holder = consumers.get(consumer);
+        if (holder == null) {
+            holder = new Holder(ports.nowMs());
+            consumers.put(consumer, holder);
+            consumerBytes += GroupLimits.consumerBytes(consumer);
+        }
+        return holder;
+    }
+
+    private void hold(List<Position> ids, Mark mark) {
+        long leftMs = mark.state() == State.DELAYED
+                ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
+                : 0;
+        long atMs = ports.nowMs() + Math.max(0, leftMs);
+        for (Position id : ids) {
+            Kept kept = new Kept(id, mark);
+            kept.atMs = atMs;
+            if (mark.state() == State.DEAD) {
+                remove(id);
+                dead.put(id, kept);
+            } else {
+                dead.remove(id);
+                unlink(pending.put(id, kept));
+                link(kept);
+            }
+        }
+    }
+
+    private void remove(Position id) {
+        unlink(pending.remove(id));
+        dead.remove(id);
+    }
+
+    private void link(Kept kept) {
+        Holder holder = holder(kept.mark.consumer());
+        holder.pending++;
+        holder.held += kept.mark.state() == State.HELD ? 1 : 0;
+        holder.noteTicket(kept.mark.ticket());
+        queue(kept).add(kept);
+    }
+
+    private void unlink(@Nullable Kept kept) {
+        if (kept != null) {
+            Holder holder = holder(kept.mark.consumer());
+            holder.pending--;
+            holder.held -= kept.mark.state() == State.HELD ? 1 : 0;
+            holder.holdsAlone &= holder.held > 0;
+            queue(kept).remove(kept);
+        }
+    }
+
+    private Set<Kept> queue(Kept kept) {
+        return kept.mark.state() == State.HELD ? held : kept.mark.state() == State.DUE ? due : delayed;
+    }
+
+    // ---- changes that aren't stored
+
+    /** Starts {@code ack_wait} of a held event again. */
+    void extend(Kept kept) {
+        held.remove(kept);
+        kept.atMs = ports.nowMs();
+        held.add(kept);
+    }
+
+    /** Makes the events due whose delay is over. */
+    void endDelays() {
+        long nowMs = ports.nowMs();
+        while (!delayed.isEmpty() && delayed.first().atMs <= nowMs) {
+            Kept kept = delayed.first();
+            delayed.remove(kept);
+            kept.mark = kept.mark.due();
+            due.add(kept);
+        }
+    }
+
+    // ---- views
+
+    /** The time at which an event is due, monotonic milliseconds; {@link Long#MAX_VALUE} for never. */
+    long dueAtMs(Kept kept) {
+        return switch (kept.mark.state()) {
+            case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
+            case DELAYED, DUE -> kept.atMs;
+            case DEAD -> Long.MAX_VALUE;
+        };
+    }
+
+    /** The next time at which an event becomes due; {@link Long#MAX_VALUE} for never. */
+    long nextDueMs() {
+        return Math.min(
+                held.isEmpty() ? Long.MAX_VALUE : dueAtMs(held.iterator().next()),
+                delayed.isEmpty() ? Long.MAX_VALUE : dueAtMs(delayed.first()));
+    }
+
+    /** True if the group has passed the finish of its stream, and nothing is pending. */
+    boolean hasFinished(Source source) {
+        Position finish = source.finish();
+        return finish != null && pending.isEmpty() && !position.isBefore(finish);
+    }
+
+    /** Number of events that may be added to the pending and dead ones. */
+    int roomToKeep() {
+        long left = GroupLimits.PROCESS_KEPT_MAX - ports.kept();
+        long share = Math.max(
+                left - GroupLimits.PROCESS_KEPT_RESERVE, Math.min(left, GroupLimits.KEPT_IN_RESERVE - keptCount()));
+        return (int) Math.max(0, Math.min(GroupLimits.KEPT_MAX - keptCount(), share));
+    }
+
+    /** The pending event whose loss stops the group; null if there is none. */
+    @Nullable
+    Gap stoppingLoss() {
+        return gone != null && settings.stopsAtGap() && pending.containsKey(gone.to()) ? gone : null;
+    }
+
+    /** The reason why there is no room, in words; empty if there is some. */
+    String fullness() {
+        if (roomToKeep() > 0) {
+            return "";
+        }
+        return "takes give nothing new, because "
+                + (keptCount() >= GroupLimits.KEPT_MAX
+                        ? "the group has " + GroupLimits.KEPT_MAX
+                        : "all groups of the server have nearly " + GroupLimits.PROCESS_KEPT_MAX)
+                + " pending and dead events; acknowledge some, or retry the dead ones";
+    }
+
+    /** Adds the changes that build this state. */
+    void describe(RecordPacker to) {
+        to.add(name, new Change.Define(settings));
+        to.add(name, new Change.Place(null, position, ordinal, reset));
+        if (!known.isEmpty()) {
+            to.add(name, new Change.Know(known));
+        }
+        to.add(name, new Change.Count(tally));
+        consumers.keySet().forEach(consumer -> to.add(name, new Change.Join(consumer)));
+        Stream.concat(pending.values().stream(), dead.values().stream())
+                .forEach(kept -> to.add(name, new Change.Hold(kept.mark, List.of(kept.id))));
+    }
+}

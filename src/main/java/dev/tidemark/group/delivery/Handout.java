@@ -1,0 +1,113 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.group.journal.Mark;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Gives events to one take: changes the group, and collects the answer. */
+final class Handout {
+
+    private final Group group;
+    private final Verbs verbs;
+    private final Take take;
+    private final long wallMs;
+    private final List<Slice> events = new ArrayList<>();
+    private final List<Integer> deliveries = new ArrayList<>();
+    private final List<Gap> gaps = new ArrayList<>();
+    private long bytesLeft;
+
+    Handout(Group group, Verbs verbs, Take take, long wallMs) {
+        this.group = group;
+        this.verbs = verbs;
+        this.take = take;
+        this.wallMs = wallMs;
+        bytesLeft = take.bytesMax();
+    }
+
+    /** Gives due events as far as they are fetched. True if these were all, and there is room for more. */
+    boolean giveDue(Offer offer, Map<Position, Slice> fetched) {
+        for (Kept kept : offer.due()) {
+            Slice event = fetched.get(kept.id);
+            if (event == null || isFull()) {
+                return false;
+            }
+            long count = kept.mark.nextDelivery();
+            events.add(event);
+            deliveries.add((int) Math.min(count, Integer.MAX_VALUE));
+            bytesLeft -= event.jsonBytes();
+            if (take.mode() == Take.Mode.NO_ACK) {
+                verbs.change(new Change.Forget(List.of(kept.id)));
+                verbs.count(0, 1, 0, 0);
+            } else {
+                verbs.mark(kept.id, Mark.held(take.consumer(), count, wallMs, take.ticket()));
+                verbs.meet(take.consumer()).holdsAlone = offer.alone();
+            }
+        }
+        return !isFull();
+    }
+
+    private boolean isFull() {
+        return deliveries.size() >= take.max() || (bytesLeft <= 0 && !events.isEmpty());
+    }
+
+    /** Gives up to {@code room} new events, and moves the position. */
+    void giveNew(Feed feed, int room) {
+        Feed.Passed passed =
+                feed.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
+        Position position = passed.position;
+        if (position == null) {
+            return;
+        }
+        List<Position> ids = new ArrayList<>();
+        for (Slice slice : passed.events) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                ids.add(slice.chunk().position(i));
+                deliveries.add(1);
+            }
+        }
+        events.addAll(passed.events);
+        gaps.addAll(passed.gaps);
+        // After a move back, some of the events may be pending already. They begin anew, and are counted once.
+        int before = group.keptCount();
+        boolean acknowledges = take.mode() == Take.Mode.NO_ACK;
+        if (!ids.isEmpty() && !acknowledges) {
+            verbs.change(new Change.Hold(Mark.held(take.consumer(), 1, wallMs, take.ticket()), ids));
+        }
+        verbs.change(new Change.Place(group.position, position, passed.ordinal, false));
+        List<KnownGap> within = KnownGap.above(position, passed.gaps);
+        if (!within.isEmpty()) {
+            verbs.change(new Change.Know(
+                    Stream.concat(group.known.stream(), within.stream()).toList()));
+        }
+        int acknowledged = acknowledges ? ids.size() : 0;
+        verbs.count(
+                group.keptCount() - before + acknowledged + passed.filtered + passed.missed,
+                acknowledged,
+                passed.filtered,
+                passed.missed);
+        if (!passed.gaps.isEmpty()) {
+            verbs.warnOfLoss();
+        }
+    }
+
+    /** Tells of pending events that are gone. */
+    void tell(List<Gap> gone) {
+        gaps.addAll(0, gone);
+    }
+
+    Taken answer(Source source, boolean more) {
+        boolean finished = group.hasFinished(source);
+        return new Taken(
+                source.id().generation(), events, deliveries, gaps, more && events.isEmpty() && !finished, finished);
+    }
+}

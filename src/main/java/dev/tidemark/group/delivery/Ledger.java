@@ -1,0 +1,166 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.GroupPorts;
+import dev.tidemark.group.JournalLog;
+import dev.tidemark.group.Notices;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.Tally;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.Journal;
+import dev.tidemark.group.journal.JournalLoad;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The groups of one stream, in memory and in their journal. Each change goes to both. One event loop. */
+final class Ledger {
+
+    final Source source;
+    final GroupPorts ports;
+    final Journal journal;
+    private final NavigableMap<String, Group> groups = new TreeMap<>();
+
+    private final Lease kept;
+    private final Lease consumers;
+
+    private boolean closed;
+
+    /**
+     * Replays what a load has found.
+     *
+     * @param failed told once if a change can't be stored. The state is worthless then
+     */
+    Ledger(Source source, JournalLog log, JournalLoad.Found found, GroupPorts ports, Consumer<Problem> failed) {
+        this.source = source;
+        this.ports = ports;
+        kept = ports.memory().lease(MemoryUse.PENDING);
+        consumers = ports.memory().lease(MemoryUse.CONSUMERS);
+        Generation generation = source.id().generation();
+        journal = new Journal(
+                log, found, generation, ports, to -> groups.values().forEach(group -> group.describe(to)), failed);
+        found.records().forEach(record -> record.changes().forEach(change -> apply(record.group(), change)));
+        Journal.Snapshot snapshot = found.snapshot();
+        if (snapshot != null && !snapshot.part().generation().equals(generation)) {
+            beginAnew(generation.isAdopted() && snapshot.part().generation().isAdopted());
+        } else if (found.lacking() || groups.values().stream().anyMatch(group -> group.doubted != null)) {
+            goBack();
+        }
+    }
+
+    /** The journal was written for another stream of this name. Groups outlive only an adopted key that was written anew. */
+    private void beginAnew(boolean groupsStay) {
+        for (Group old : List.copyOf(groups.values())) {
+            apply(old.name, new Change.Drop());
+            if (groupsStay) {
+                apply(old.name, new Change.Define(old.settings));
+                apply(old.name, new Change.Place(null, Position.ZERO, -1, true));
+                apply(old.name, new Change.Count(old.tally.plus(0, 0, 0, old.keptCount())));
+                old.consumers.keySet().forEach(consumer -> apply(old.name, new Change.Join(consumer)));
+            }
+        }
+        journal.snapshot();
+    }
+
+    /** Gives out again whatever lost records may have given out. The snapshot keeps the next load from doing that once more. */
+    private void goBack() {
+        for (Group group : groups.values()) {
+            Position doubted = group.doubted;
+            if (doubted != null) {
+                group.apply(new Change.Place(null, Position.min(doubted, group.position), -1, group.reset));
+                group.apply(new Change.Know(List.of()));
+            }
+            Tally tally = group.tally;
+            long passed = tally.acknowledged() + tally.filtered() + tally.missed() + group.keptCount();
+            group.apply(new Change.Count(tally.plus(passed - tally.passed(), 0, 0, 0)));
+        }
+        ports.notices()
+                .warn(
+                        "the journal of the groups of stream '" + source.id().name() + "'",
+                        "records may be lost, so acknowledged events may come again",
+                        Notices.LOSS_MS);
+        journal.snapshot();
+    }
+
+    @Nullable
+    Group find(String name) {
+        return groups.get(name);
+    }
+
+    /** By name. */
+    Collection<Group> groups() {
+        return groups.values();
+    }
+
+    GroupId id(Group group) {
+        return new GroupId(source.id().name(), group.name);
+    }
+
+    /** False if the group was deleted, or the state was dropped. */
+    boolean has(Group group) {
+        return !closed && groups.get(group.name) == group;
+    }
+
+    void change(String group, Change change) {
+        apply(group, change);
+        journal.add(group, change);
+    }
+
+    private void apply(String name, Change change) {
+        Group group = change instanceof Change.Define
+                ? groups.computeIfAbsent(name, first -> new Group(name, ports))
+                : groups.get(name);
+        if (group == null) {
+            return;
+        }
+        int before = group.keptCount();
+        long consumersBefore = group.consumerBytes;
+        group.apply(change);
+        boolean dropped = change instanceof Change.Drop;
+        if (dropped) {
+            groups.remove(name);
+        }
+        if (!closed) {
+            kept.hold(kept.bytes() + (long) GroupLimits.KEPT_BYTES * ((dropped ? 0 : group.keptCount()) - before));
+            consumers.hold(consumers.bytes() + (dropped ? 0 : group.consumerBytes) - consumersBefore);
+        }
+    }
+
+    /**
+     * Runs a read of the stream when there is room for a page.
+     *
+     * @param keptBytes heap that the reader keeps meanwhile
+     * @param patient true to wait without a limit
+     */
+    <T> Future<T> withPage(long keptBytes, boolean patient, Function<Lease, Future<T>> read) {
+        ClientMemory memory = ports.memory();
+        return memory.with(
+                new ClientMemory.Demand(
+                        MemoryUse.TAKES, memory.pageBytes(Feed.PAGE_BYTES, source.members()), keptBytes, patient),
+                read);
+    }
+
+    /** Gives a result once all changes so far are stored. */
+    <T> Future<T> answer(T result) {
+        return journal.stored().map(stored -> result);
+    }
+
+    void close(Problem why) {
+        kept.release();
+        consumers.release();
+        closed = true;
+        journal.close(why);
+    }
+}

@@ -1,0 +1,72 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.Source;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.Reads;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The checks that all reads of groups share. */
+final class Pages {
+
+    private Pages() {}
+
+    /** The next page. Fails if the name has another stream by now. */
+    static Future<ReadPage> next(Source source, Reads.Scan scan, int eventsMax, long bytesMax) {
+        return scan.next(eventsMax, bytesMax)
+                .compose(page -> page.cursor().generation().equals(source.id().generation())
+                        ? Future.succeededFuture(page)
+                        : Future.failedFuture(away(source)));
+    }
+
+    static Problem away(Source source) {
+        return Problem.unavailable(
+                Problem.Stored.NO, "a part of stream '" + source.id().name() + "' is away now; try again");
+    }
+
+    /**
+     * The event that a read meets first.
+     *
+     * @param id null if there is none
+     * @param gaps those that lie before the event
+     * @param reached the position up to which the read has come
+     */
+    record First(@Nullable Position id, long ordinal, List<Gap> gaps, Position reached) {
+
+        /** The gaps that a take would meet. One at the stream's end counts once no event can come within it. */
+        List<Gap> gapsMet() {
+            return gaps.stream()
+                    .filter(gap ->
+                            id == null ? !gap.to().isAfter(reached) : gap.from().isBefore(id))
+                    .toList();
+        }
+    }
+
+    static Future<First> first(Source source, Future<Reads.Scan> read) {
+        return read.compose(scan -> first(source, scan, new ArrayList<>()));
+    }
+
+    private static Future<First> first(Source source, Reads.Scan scan, List<Gap> gaps) {
+        return next(source, scan, 1, Long.MAX_VALUE).compose(page -> {
+            page.gaps().forEach(part -> gaps.add(source.whole(part)));
+            if (!page.complete()) {
+                return Future.failedFuture(away(source));
+            }
+            if (page.events().isEmpty()) {
+                return page.end()
+                        ? Future.succeededFuture(
+                                new First(null, -1, gaps, page.cursor().position()))
+                        : first(source, scan, gaps);
+            }
+            Slice slice = page.events().get(0);
+            return Future.succeededFuture(
+                    new First(slice.first(), slice.chunk().ordinal(slice.from()), gaps, slice.first()));
+        });
+    }
+}

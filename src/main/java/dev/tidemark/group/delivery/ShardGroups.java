@@ -1,0 +1,328 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.Claim;
+import dev.tidemark.group.Claimed;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.GroupPorts;
+import dev.tidemark.group.GroupSettings;
+import dev.tidemark.group.GroupStore;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.JournalLog;
+import dev.tidemark.group.Notices;
+import dev.tidemark.group.PendingPage;
+import dev.tidemark.group.PendingQuery;
+import dev.tidemark.group.Release;
+import dev.tidemark.group.Settle;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
+import dev.tidemark.group.journal.JournalLoad;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of a shard's streams. Those of a stream are loaded at their first use, and belong to one event loop. If a change can't be
+ * stored, their state is dropped, and the next call loads it again. Any thread.
+ */
+public final class ShardGroups implements Groups {
+
+    private final GroupStore store;
+    private final List<GroupPorts> lanes;
+    private final CallerContext callers;
+    private final Notices notices;
+    private final Census census;
+
+    /** Each entry is used only on the event loop of its stream. */
+    private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
+
+    /** The decisions about expiries that calls wait for; used like {@link #loaded}. */
+    private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
+
+    private volatile boolean stopped;
+
+    /** @param counts shared by all shards of the process; see {@link Census} */
+    public ShardGroups(
+            GroupStore store,
+            List<EventLoop> loops,
+            CallerContext callers,
+            Clock clock,
+            ClientMemory memory,
+            Set<Supplier<Future<Void>>> counts) {
+        this.store = store;
+        this.callers = callers;
+        notices = new Notices(clock);
+        lanes = loops.stream()
+                .map(loop -> new GroupPorts(loop, clock, memory, notices))
+                .toList();
+        census = new Census(
+                counts,
+                store::withJournals,
+                stream -> look(stream, groups -> Future.succeededFuture(List.of())),
+                lanes.get(0));
+    }
+
+    // ---- for the shard
+
+    /** The streams that may have groups. */
+    public List<StreamName> streams() {
+        return store.withJournals();
+    }
+
+    /** Warnings for the health check. */
+    public List<String> warnings() {
+        return notices.current();
+    }
+
+    /** Tells that a stream or its journal may have been deleted, or that another stream may have its name. */
+    public void changed(StreamName stream) {
+        if (loaded.containsKey(stream)) {
+            lane(stream).loop().post(() -> dropIfOutdated(stream));
+        }
+    }
+
+    /** Ends all calls under way, and takes no more. */
+    public void stop() {
+        stopped = true;
+        census.end();
+        loaded.keySet().forEach(this::changed);
+    }
+
+    // ---- loading
+
+    private GroupPorts lane(StreamName stream) {
+        return lanes.get(Math.floorMod(stream.value().hashCode() >>> 4, lanes.size()));
+    }
+
+    private void dropIfOutdated(StreamName stream) {
+        Future<StreamGroups> known = loaded.get(stream);
+        if (known != null && known.succeeded() && (stopped || !known.result().isCurrent())) {
+            loaded.remove(stream);
+            known.result().close(whyEnded(stream));
+        }
+    }
+
+    private Problem whyEnded(StreamName stream) {
+        if (stopped) {
+            return Problem.unavailable(Problem.Stored.UNKNOWN, "the server is stopping");
+        }
+        return store.source(stream) == null
+                ? Problem.noStream(stream)
+                : Problem.unavailable(
+                        Problem.Stored.UNKNOWN, "stream '" + stream + "' or its groups were made anew; try again");
+    }
+
+    /** Runs a client's step on the stream's event loop. Steps of one caller keep their order. */
+    private <T> Future<T> onLoop(StreamName stream, Function<Source, Future<T>> step) {
+        Promise<T> result = callers.promise();
+        lane(stream)
+                .loop()
+                .post(() -> use(stream).onComplete(decided -> run(stream, step).onComplete(result)));
+        return result.future();
+    }
+
+    /** All calls wait for the same decision, so that a later one can't overtake. */
+    private Future<?> use(StreamName stream) {
+        Future<Void> underWay = expiries.get(stream);
+        if (underWay != null) {
+            return underWay;
+        }
+        Future<?> used = stopped ? Future.succeededFuture() : store.use(stream);
+        if (used.isComplete()) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> decided = Promise.promise();
+        expiries.put(stream, decided.future());
+        used.onComplete(ended -> lane(stream).loop().post(() -> {
+            expiries.remove(stream);
+            decided.complete();
+        }));
+        return decided.future();
+    }
+
+    private <T> Future<T> run(StreamName stream, Function<Source, Future<T>> step) {
+        dropIfOutdated(stream);
+        Source source = stopped ? null : store.source(stream);
+        return source == null
+                ? Future.failedFuture(whyEnded(stream))
+                : Future.succeededFuture(source).compose(step);
+    }
+
+    private <T> Future<T> call(GroupId group, Function<StreamGroups, Future<T>> call) {
+        return onLoop(
+                group.stream(),
+                source ->
+                        hasJournal(group.stream()) ? load(source).compose(call) : Future.failedFuture(group.absent()));
+    }
+
+    private boolean hasJournal(StreamName stream) {
+        return loaded.containsKey(stream) || store.journal(stream) != null;
+    }
+
+    private Future<StreamGroups> load(Source source) {
+        StreamName stream = source.id().name();
+        Future<StreamGroups> known = loaded.get(stream);
+        if (known != null) {
+            return known;
+        }
+        Promise<StreamGroups> load = Promise.promise();
+        loaded.put(stream, load.future());
+        GroupPorts ports = lane(stream);
+        Consumer<Problem> failed = why -> {
+            loaded.remove(stream, load.future());
+            load.future().result().close(why);
+        };
+        store.openJournal(source.id())
+                .compose(log -> JournalLoad.read(
+                                log, ports.loop(), 2 * ports.memory().quota(MemoryUse.CONSUMERS))
+                        .recover(failure -> Future.failedFuture(unloadable(stream, failure)))
+                        .compose(found -> stopped || !source.exists() || !log.exists()
+                                ? Future.failedFuture(whyEnded(stream))
+                                : Future.succeededFuture(
+                                        new StreamGroups(new Ledger(source, log, found, ports, failed), log))))
+                .onFailure(failure -> loaded.remove(stream))
+                .onComplete(load);
+        return load.future();
+    }
+
+    private Problem unloadable(StreamName stream, Throwable failure) {
+        String subject = "the groups of stream '" + stream + "'";
+        String text = "they can't be loaded: " + failure.getMessage();
+        if (failure instanceof Problem problem && problem.kind() == Problem.Kind.DAMAGED) {
+            text += "; restore a backup, or delete all groups of the stream and create them again";
+            notices.warn(subject, text, Notices.STATE_MS);
+        }
+        return Problem.unavailable(Problem.Stored.NO, subject + ": " + text).causedBy(failure);
+    }
+
+    // ---- calls
+
+    @Override
+    public Future<List<GroupInfo>> list(StreamName stream) {
+        return onLoop(stream, source -> all(source, StreamGroups::list));
+    }
+
+    /** The same list for metrics. It doesn't wake the stream, and doesn't wait for memory. */
+    public Future<List<GroupInfo>> measure(StreamName stream) {
+        return look(stream, groups -> groups.list(true));
+    }
+
+    /** Doesn't count as a use of the stream. */
+    private Future<List<GroupInfo>> look(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+        Promise<List<GroupInfo>> result = callers.promise();
+        lane(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
+        return result.future();
+    }
+
+    private Future<List<GroupInfo>> all(Source source, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+        return hasJournal(source.id().name()) ? load(source).compose(list) : Future.succeededFuture(List.of());
+    }
+
+    /** Makes a call that hands out up to so many events. They count as memory until the caller has them. */
+    private <T> Future<T> hand(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
+        Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
+        return handed.until(call(group, groups -> {
+            Future<?> count = census.before(events);
+            return count == null
+                    ? call.apply(groups, handed)
+                    : count.compose(counted -> call(group, again -> call.apply(again, handed)));
+        }));
+    }
+
+    @Override
+    public Future<Put> put(GroupId group, Start start, Map<String, @Nullable Object> settings, Existing existing) {
+        return onLoop(group.stream(), source -> {
+            // A request that is wrong makes no journal.
+            var unused = GroupSettings.DEFAULT.with(settings);
+            Future<?> checked = hasJournal(group.stream()) ? Future.succeededFuture() : Starts.find(source, start);
+            return checked.compose(valid -> load(source))
+                    .compose(groups -> groups.put(group, start, settings, existing));
+        });
+    }
+
+    @Override
+    public Future<Void> deleteAll(StreamName stream) {
+        return onLoop(stream, source -> {
+            JournalLog log = store.journal(stream);
+            notices.clear("the groups of stream '" + stream + "'");
+            return log == null ? Future.succeededFuture() : log.delete().andThen(done -> dropIfOutdated(stream));
+        });
+    }
+
+    @Override
+    public Future<GroupInfo> show(GroupId group) {
+        return call(group, groups -> groups.show(group));
+    }
+
+    @Override
+    public Future<Void> delete(GroupId group) {
+        return call(group, groups -> groups.delete(group));
+    }
+
+    @Override
+    public Future<GroupInfo> move(GroupId group, Start start) {
+        return call(group, groups -> groups.move(group, start));
+    }
+
+    @Override
+    public Future<Taken> take(GroupId group, Take take) {
+        return hand(group, take.max(), (groups, handed) -> groups.take(group, take, handed));
+    }
+
+    @Override
+    public Future<Void> withdraw(GroupId group, String consumer, long ticket) {
+        return call(group, groups -> groups.withdraw(group, consumer, ticket));
+    }
+
+    @Override
+    public Future<Settled> settle(GroupId group, Settle settle) {
+        return call(group, groups -> groups.settle(group, settle));
+    }
+
+    @Override
+    public Future<Integer> release(GroupId group, Release release) {
+        return call(group, groups -> groups.release(group, release));
+    }
+
+    @Override
+    public Future<Claimed> claim(GroupId group, Claim claim) {
+        return hand(group, claim.ids().size(), (groups, handed) -> groups.claim(group, claim, handed));
+    }
+
+    @Override
+    public Future<PendingPage> pending(GroupId group, PendingQuery query) {
+        return call(group, groups -> groups.pending(group, query));
+    }
+
+    @Override
+    public Future<Boolean> addConsumer(GroupId group, String consumer) {
+        return call(group, groups -> {
+            GroupLimits.checkName("consumer", consumer);
+            return groups.addConsumer(group, consumer);
+        });
+    }
+
+    @Override
+    public Future<Long> removeConsumer(GroupId group, String consumer) {
+        return call(group, groups -> groups.removeConsumer(group, consumer));
+    }
+}

@@ -1,0 +1,111 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.TimeText;
+import dev.tidemark.group.Source;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.KnownGap;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds the place that a {@link Start} names. */
+final class Starts {
+
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+
+    private Starts() {}
+
+    /**
+     * @param place the change that moves a group there
+     * @param known the gaps that were there before, and reach above the place
+     */
+    record Found(Change.Place place, List<KnownGap> known) {}
+
+    static Future<Found> find(Source source, Start start) {
+        return source.open().compose(opened -> {
+            Position exact = start.position();
+            if (exact != null) {
+                return behind(source, exact, next -> List.of());
+            }
+            if (start.equals(Start.LATEST)) {
+                return Pages.first(source, source.newestFirst())
+                        .compose(last ->
+                                behind(source, Objects.requireNonNullElse(last.id(), Position.ZERO), Starts::old));
+            }
+            return start.equals(Start.EARLIEST)
+                    ? behind(source, Position.ZERO, Starts::expired)
+                    : named(source, start.after());
+        });
+    }
+
+    private static Future<Found> named(Source source, String after) {
+        Generation generation = source.id().generation();
+        Position ofRedis = after.contains("-") ? Position.parseOrNull(after) : null;
+        String id = ofRedis == null ? after : generation.idText(ofRedis);
+        if (Cursor.parseOrNull(id) != null || generation.idOrNull(id) != null) {
+            return source.resolve(id).compose(position -> behind(source, position, next -> List.of()));
+        }
+        if (!DATE.matcher(after).lookingAt()) {
+            throw Problem.badParameter(
+                    "after",
+                    "after is '" + Problem.quote(after) + "'; allowed is earliest, latest, a cursor or an id of this"
+                            + " stream, or a time such as 2026-01-31 or 2026-01-31T08:00:00Z");
+        }
+        return atTime(source, TimeText.parseBound(after));
+    }
+
+    /** The group gets the events from that time on. A time beyond the last event skips none that come later. */
+    private static Future<Found> atTime(Source source, long ms) {
+        Generation generation = source.id().generation();
+        if (ms <= (generation.isAdopted() ? 0 : EventId.EPOCH_MS)) {
+            return find(source, Start.EARLIEST);
+        }
+        Position before = generation.lastBelow(new Position(ms, 0));
+        return Pages.first(source, source.newestFirst())
+                .compose(last ->
+                        Objects.requireNonNullElse(last.id(), Position.ZERO).isAfter(before)
+                                ? behind(source, before, next -> List.of())
+                                : find(source, Start.LATEST));
+    }
+
+    /** The events that retention has removed so far are no gap for a group that begins at the earliest one. */
+    private static List<Gap> expired(Pages.First next) {
+        return next.gaps().stream()
+                .takeWhile(gap -> gap.reason() == Gap.Reason.EXPIRED)
+                .toList();
+    }
+
+    /** A group that begins at the end misses nothing that was lost before, also behind the last event. */
+    private static List<Gap> old(Pages.First next) {
+        return Stream.concat(expired(next).stream(), next.gapsMet().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** @param passing picks the gaps behind the position that the group begins behind */
+    private static Future<Found> behind(Source source, Position position, Function<Pages.First, List<Gap>> passing) {
+        long lastOrdinal = source.lastOrdinal();
+        return Pages.first(source, source.above(position)).map(next -> {
+            List<Gap> passed = passing.apply(next);
+            Position start = passed.stream().map(Gap::to).reduce(position, Position::max);
+            Position id = next.id();
+            if (id != null) {
+                start = Position.max(
+                        position, Position.min(start, source.id().generation().lastBelow(id)));
+            }
+            long ordinal = id == null ? lastOrdinal : next.ordinal() - 1;
+            boolean whole = passed.containsAll(next.gaps());
+            return new Found(new Change.Place(null, start, whole ? ordinal : -1, false), KnownGap.above(start, passed));
+        });
+    }
+}

@@ -1,0 +1,305 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.Claim;
+import dev.tidemark.group.Claimed;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.GroupSettings;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.JournalLog;
+import dev.tidemark.group.PendingPage;
+import dev.tidemark.group.PendingQuery;
+import dev.tidemark.group.Release;
+import dev.tidemark.group.Settle;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The loaded groups of one stream: creates, changes and deletes them, and passes other calls on to their parts. One event loop. */
+final class StreamGroups {
+
+    /** Longest wait for the archive, and in a cluster for the tier. */
+    private static final long ARCHIVE_MS = 10_000;
+
+    /** Heap of an entry in a list of groups, consumers or pending events, with its text in the response. */
+    private static final int ENTRY_BYTES = 1 << 10;
+    /** Longest list that needs no room of its own. */
+    private static final int SHORT_LIST = 64;
+    /** Number of reads that one list of groups has under way. */
+    private static final int LIST_READS = 8;
+
+    private final Ledger ledger;
+    private final JournalLog log;
+    private final Map<String, Parts> used = new LinkedHashMap<>();
+
+    private record Parts(Group group, Verbs verbs, Takes takes, Views views) {}
+
+    StreamGroups(Ledger ledger, JournalLog log) {
+        this.ledger = ledger;
+        this.log = log;
+    }
+
+    /** False if the stream or the journal has gone since the load. */
+    boolean isCurrent() {
+        return ledger.source.exists() && log.exists();
+    }
+
+    void close(Problem why) {
+        ledger.close(why);
+        used.values().forEach(parts -> parts.takes.close(why));
+        used.clear();
+    }
+
+    private Parts parts(Group group) {
+        Parts parts = used.computeIfAbsent(group.name, first -> {
+            Verbs verbs = new Verbs(ledger, group);
+            return new Parts(group, verbs, new Takes(ledger, group, verbs), new Views(ledger, group));
+        });
+        parts.verbs.expire();
+        return parts;
+    }
+
+    /** Runs a call for a group that exists, and then serves the takes that it may have helped. */
+    private <T> Future<T> with(GroupId id, Function<Parts, Future<T>> call) {
+        Group group = ledger.find(id.name());
+        if (group == null || !ledger.has(group)) {
+            return ledger.journal.stored().compose(stored -> Future.failedFuture(id.absent()));
+        }
+        Parts parts = parts(group);
+        Future<T> result = call.apply(parts);
+        parts.takes.serve();
+        return result;
+    }
+
+    // ---- groups
+
+    Future<List<GroupInfo>> list() {
+        return listing(ledger.groups().size(), () -> list(false));
+    }
+
+    /** @param quiet true for metrics, which must not wake the stream */
+    Future<List<GroupInfo>> list(boolean quiet) {
+        Map<Position, Future<Views.Ahead>> reads = new HashMap<>();
+        List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
+        List<Future<GroupInfo>> all = new ArrayList<>();
+        for (Group group : List.copyOf(ledger.groups())) {
+            Parts parts = parts(group);
+            Future<Views.Ahead> ahead = reads.computeIfAbsent(parts.takes.looked(), looked -> {
+                Future<Views.Ahead> read = turns.remove(0).compose(turn -> parts.views.ahead(looked, quiet));
+                turns.add(read);
+                return read;
+            });
+            all.add(ahead.map(found -> parts.views.info(found, false)));
+        }
+        return Future.all(all).compose(seen -> ledger.answer(seen.list()));
+    }
+
+    /** Makes a list when there is room for so many entries. */
+    private <T> Future<T> listing(int entries, Supplier<Future<T>> list) {
+        long bytes = entries <= SHORT_LIST ? 0 : (long) ENTRY_BYTES * entries;
+        return ledger.ports.memory().with(new ClientMemory.Demand(MemoryUse.TAKES, bytes), room -> list.get());
+    }
+
+    Future<GroupInfo> show(GroupId id) {
+        return with(
+                id, parts -> listing(parts.group.consumers.size(), () -> parts.views.info(parts.takes.looked(), true)));
+    }
+
+    Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
+        if (ledger.find(id.name()) != null) {
+            return with(id, parts -> change(parts, settings, existing))
+                    .compose(changed -> show(id))
+                    .map(info -> new Groups.Put(info, false));
+        }
+        return Starts.find(ledger.source, start)
+                .compose(found -> ledger.find(id.name()) == null
+                        ? create(id, GroupSettings.DEFAULT.with(settings), found)
+                        : put(id, start, settings, existing));
+    }
+
+    private Future<Groups.Put> create(GroupId id, GroupSettings settings, Starts.Found start) {
+        if (ledger.groups().size() >= GroupLimits.GROUPS_MAX) {
+            throw new Problem(
+                            Problem.Kind.CONFLICT,
+                            "stream '" + id.stream() + "' has " + GroupLimits.GROUPS_MAX
+                                    + " groups, and no more are allowed; delete some")
+                    .with("max", GroupLimits.GROUPS_MAX);
+        }
+        ledger.change(id.name(), new Change.Define(settings));
+        ledger.change(id.name(), start.place());
+        if (!start.known().isEmpty()) {
+            ledger.change(id.name(), new Change.Know(start.known()));
+        }
+        return archived(show(id)).map(info -> new Groups.Put(info, true));
+    }
+
+    private Future<Void> change(Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing) {
+        GroupSettings before = parts.group.settings;
+        GroupSettings settings = before.with(changes);
+        if (existing == Groups.Existing.KEEP || settings.equals(before)) {
+            return Future.succeededFuture();
+        }
+        if (existing == Groups.Existing.COMPARE) {
+            throw new Problem(
+                    Problem.Kind.FORBIDDEN,
+                    ledger.id(parts.group) + " has other settings; to change them, a token needs the right 'admin'");
+        }
+        if (!Objects.equals(settings.filter(), before.filter())) {
+            throw new Problem(
+                            Problem.Kind.CONFLICT,
+                            "the filter of " + ledger.id(parts.group)
+                                    + " can't be changed after the group was created; create another group")
+                    .with("parameter", "filter");
+        }
+        parts.verbs.change(new Change.Define(settings));
+        return archived(Future.succeededFuture());
+    }
+
+    Future<Void> delete(GroupId id) {
+        return with(id, parts -> {
+            ledger.change(id.name(), new Change.Drop());
+            used.remove(id.name());
+            parts.takes.close(id.absent());
+            ledger.ports.notices().clear(id);
+            return archived(Future.succeededFuture());
+        });
+    }
+
+    Future<GroupInfo> move(GroupId id, Start start) {
+        return with(
+                        id,
+                        known -> Starts.find(ledger.source, start)
+                                .compose(found -> passLosses(known).map(found)))
+                .compose(found -> with(id, parts -> {
+                    move(parts, found.place(), found.known());
+                    ledger.ports.notices().clear(id);
+                    return archived(parts.views.info(found.place().position(), true));
+                }));
+    }
+
+    /** A move ends a stop at pending events too: those that are gone count as missed. */
+    private Future<Void> passLosses(Parts parts) {
+        if (!parts.group.settings.stopsAtGap() || parts.group.pending.isEmpty()) {
+            return Future.succeededFuture();
+        }
+        // Events that can't be read now stay pending, and stop the group later if they are gone.
+        return Fetch.goneAmong(ledger, parts.group.pending.keySet())
+                .otherwise(Set.of())
+                .map(gone -> ledger.has(parts.group) ? parts.verbs.miss(gone) : List.of())
+                .mapEmpty();
+    }
+
+    private static void move(Parts parts, Change.Place place, List<KnownGap> known) {
+        parts.verbs.change(new Change.Place(parts.group.position, place.position(), place.ordinal(), false));
+        if (!known.equals(parts.group.known)) {
+            parts.verbs.change(new Change.Know(known));
+        }
+        parts.takes.moved();
+    }
+
+    /** Gives a result once the changes so far would outlive a loss of Redis. */
+    private <T> Future<T> archived(Future<T> result) {
+        Promise<Void> archived = Promise.promise();
+        Problem late = Problem.unavailable(
+                Problem.Stored.UNKNOWN,
+                "the change to the group is made, but isn't archived yet; a loss of Redis would undo it");
+        Runnable cancel = ledger.ports.loop().schedule(ARCHIVE_MS, () -> archived.tryFail(late));
+        ledger.journal.archived().onComplete(done -> {
+            cancel.run();
+            var unused = done.succeeded()
+                    ? archived.tryComplete()
+                    : archived.tryFail(ledger.journal.stored().failed() ? done.cause() : late);
+        });
+        return archived.future().compose(done -> result);
+    }
+
+    // ---- events
+
+    Future<Taken> take(GroupId id, Take take, Lease handed) {
+        return with(id, parts -> parts.takes.take(take, handed));
+    }
+
+    Future<Void> withdraw(GroupId id, String consumer, long ticket) {
+        return with(id, parts -> {
+            parts.takes.withdraw(consumer, ticket);
+            return ledger.journal.stored();
+        });
+    }
+
+    Future<Groups.Settled> settle(GroupId id, Settle settle) {
+        return with(id, parts -> ledger.answer(parts.verbs.settle(settle)));
+    }
+
+    Future<Integer> release(GroupId id, Release release) {
+        return with(id, parts -> forced(parts.group, release))
+                .compose(forced -> with(id, parts -> ledger.answer(parts.verbs.release(release, forced))));
+    }
+
+    /** The events that a release adds to the pending ones. */
+    private Future<Set<Position>> forced(Group group, Release release) {
+        List<Position> ids = release.ids().stream()
+                .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))
+                .toList();
+        return Fetch.goneAmong(ledger, ids)
+                .map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
+    }
+
+    Future<Claimed> claim(GroupId id, Claim claim, Lease handed) {
+        return with(id, parts -> {
+            Position position = claim.position();
+            if (position != null && position.isAfter(parts.group.position)) {
+                move(parts, new Change.Place(null, position, -1, false), List.of());
+            }
+            return new Claims(ledger, parts.group, parts.verbs, claim)
+                    .run(handed)
+                    .andThen(claimed -> ledger.ports.loop().post(parts.takes::serve));
+        });
+    }
+
+    Future<PendingPage> pending(GroupId id, PendingQuery query) {
+        return with(
+                id,
+                parts -> listing(
+                        Math.min(query.limit(), parts.group.keptCount()),
+                        () -> ledger.answer(parts.views.pending(query))));
+    }
+
+    // ---- consumers
+
+    Future<Boolean> addConsumer(GroupId id, String consumer) {
+        return with(id, parts -> {
+            boolean isNew = !parts.group.consumers.containsKey(consumer);
+            if (isNew) {
+                parts.verbs.admit(consumer);
+                var unused = parts.verbs.meet(consumer);
+            }
+            return ledger.answer(isNew);
+        });
+    }
+
+    Future<Long> removeConsumer(GroupId id, String consumer) {
+        return with(id, parts -> ledger.answer(parts.verbs.remove(consumer)));
+    }
+}

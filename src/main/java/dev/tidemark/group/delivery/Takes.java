@@ -1,0 +1,459 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Pinned;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.Notices;
+import dev.tidemark.group.Settle;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the takes of one group in turn. Events are read first, one read at a time; then a take is decided and recorded in one step, from the
+ * state of that moment. One event loop.
+ */
+final class Takes {
+
+    /** Pause before a part of the stream that is away is asked for again. */
+    private static final long RETRY_MS = 250;
+
+    /** Time without takes after which the group lets go of the stream. */
+    private static final long REST_MS = 5_000;
+
+    /** A filter's matches wait no longer than this many pages for more. */
+    private static final int SEARCH_PAGES = 16;
+
+    /** Interval at which the position of a filter without matches is stored. */
+    private static final long PLACE_MS = 1_000;
+
+    /** Heap of a take that waits, roughly. */
+    private static final int WAITING_BYTES = 1 << 10;
+
+    private static final class Waiting {
+        final Take take;
+        final Lease handed;
+        final Promise<Taken> answer = Promise.promise();
+
+        /** The values of {@link Takes#ask} and {@link Takes#reads} when the take came. */
+        final long ask;
+
+        final long reads;
+        boolean overdue;
+        Runnable cancelTimer = () -> {};
+
+        Waiting(Take take, Lease handed, long ask, long reads) {
+            this.handed = handed;
+            this.take = take;
+            this.ask = ask;
+            this.reads = reads;
+        }
+
+        boolean waits() {
+            return take.waitMs() > 0 && !overdue;
+        }
+    }
+
+    private enum Turn {
+        ANSWERED,
+        /** There is nothing for this take. */
+        WAITS,
+        /** A read has ended at once, so the take can be looked at again. */
+        AGAIN,
+        READING
+    }
+
+    private final Ledger ledger;
+    private final Group group;
+    private final Verbs verbs;
+    private final EventLoop loop;
+
+    /** By ticket, oldest first. */
+    private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
+
+    /** Rises whenever the stream's end has to be looked at again. */
+    private long ask;
+
+    private long reads;
+    private boolean reading;
+    private boolean mayGoOn;
+    private @Nullable Feed feed;
+    private Map<Position, Slice> fetched = Map.of();
+    /** Counts {@link #feed} and {@link #fetched}. */
+    private final Lease readAhead;
+
+    private final ClientMemory memory;
+
+    /** Pending events that were found gone, for the next answer. */
+    private final List<Gap> untold = new ArrayList<>();
+
+    /** The failure of the last read, which holds until {@link #ask} rises above {@code failedAsk}. */
+    private @Nullable Throwable failure;
+
+    private long failedAsk;
+    private long placedMs;
+    private long usedMs;
+    private long alarmMs = Long.MAX_VALUE;
+    private Runnable cancelAlarm = () -> {};
+    private @Nullable Runnable unfollow;
+
+    /** Set by any thread when the stream advances, so that one task is posted for many calls. */
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    Takes(Ledger ledger, Group group, Verbs verbs) {
+        this.ledger = ledger;
+        this.group = group;
+        this.verbs = verbs;
+        loop = ledger.ports.loop();
+        memory = ledger.ports.memory();
+        readAhead = memory.lease(MemoryUse.READ_AHEAD);
+        placedMs = ledger.ports.nowMs();
+    }
+
+    /** @param handed counts the events until the caller has them */
+    Future<Taken> take(Take take, Lease handed) {
+        verbs.admit(take.consumer());
+        if (verbs.meet(take.consumer()).hasTicket(take.ticket()) || waiting.containsKey(take.ticket())) {
+            withdraw(take.consumer(), take.ticket());
+        }
+        if (!take.ack().isEmpty()) {
+            var unused = verbs.settle(Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()));
+        }
+        if (take.waitMs() > 0 && unfollow == null) {
+            unfollow = ledger.source.follow(this::advanced);
+        }
+        woken.set(false);
+        Waiting next = new Waiting(take.withoutAck(), handed, ++ask, reads);
+        waiting.put(take.ticket(), next);
+        serve();
+        if (waiting.get(take.ticket()) == next) {
+            Lease place = memory.lease(MemoryUse.WAITING_TAKES);
+            if (!place.tryHold(WAITING_BYTES)) {
+                waiting.remove(take.ticket());
+                fail(next, memory.refusal(MemoryUse.WAITING_TAKES));
+                return next.answer.future();
+            }
+            next.answer.future().onComplete(ended -> place.release());
+            next.cancelTimer = loop.schedule(next.waits() ? take.waitMs() : GroupLimits.WAIT_MS_MAX, () -> {
+                next.overdue = true;
+                serve();
+            });
+        }
+        return next.answer.future();
+    }
+
+    /** See {@code Groups.withdraw}. */
+    void withdraw(String consumer, long ticket) {
+        Waiting left = waiting.remove(ticket);
+        if (left != null) {
+            answer(left, handout(left), false);
+        }
+        verbs.withdraw(consumer, ticket);
+    }
+
+    /** The position up to which there is nothing to give. */
+    Position looked() {
+        Position skippable = feed == null ? null : feed.skippable();
+        return skippable == null ? group.position : skippable;
+    }
+
+    /** Drops what was read ahead, because the position was set. */
+    void moved() {
+        dropPages();
+        ask++;
+    }
+
+    void close(Problem why) {
+        List<Waiting> all = List.copyOf(waiting.values());
+        waiting.clear();
+        all.forEach(each -> fail(each, why));
+        cancelAlarm.run();
+        rest();
+    }
+
+    private void dropPages() {
+        feed = null;
+        fetched = Map.of();
+        readAhead.release();
+    }
+
+    private void countPages() {
+        readAhead.hold((feed == null ? 0 : feed.keptBytes())
+                + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
+    }
+
+    /** Lets the pages give way to other requests. A take that is being collected keeps them, so that it comes to an end. */
+    private void offerPages() {
+        countPages();
+        if (!reading) {
+            readAhead.offer(() -> loop.post(() -> {
+                if (!reading) {
+                    dropPages();
+                }
+            }));
+        }
+    }
+
+    private void rest() {
+        dropPages();
+        if (unfollow != null) {
+            unfollow.run();
+            unfollow = null;
+        }
+    }
+
+    private void advanced() {
+        if (!woken.get() && woken.compareAndSet(false, true)) {
+            loop.post(() -> {
+                if (!waiting.isEmpty()) {
+                    woken.set(false);
+                    ask++;
+                    serve();
+                }
+            });
+        }
+    }
+
+    // ---- serving
+
+    /** Serves the takes that can be served. Called after each change that may let one go on. */
+    void serve() {
+        if (reading || waiting.isEmpty() || !ledger.has(group)) {
+            return;
+        }
+        verbs.expire();
+        usedMs = ledger.ports.nowMs();
+        mayGoOn = true;
+        for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext() && !reading; ) {
+            Waiting next = all.next();
+            Turn turn = Turn.AGAIN;
+            while (turn == Turn.AGAIN) {
+                turn = serve(next);
+            }
+            if (turn == Turn.ANSWERED) {
+                all.remove();
+            }
+        }
+        offerPages();
+        setAlarm();
+    }
+
+    private Turn serve(Waiting next) {
+        Take take = next.take;
+        Gap loss = group.stoppingLoss();
+        if (loss != null) {
+            fail(next, verbs.stoppedByPending(loss));
+            return Turn.ANSWERED;
+        }
+        Offer offer = Offer.of(group, take);
+        Throwable away = failedAsk == ask ? failure : null;
+        boolean unfetched =
+                !offer.due().isEmpty() && !fetched.containsKey(offer.due().get(0).id);
+        if (take.max() > 0 && unfetched) {
+            return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
+        }
+        Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
+        feed = ahead;
+        int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
+        boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && ahead.hasNews());
+        if (room > 0 && away == null && needsPage(next, ahead, room, hasNews)) {
+            place(next, ahead, PLACE_MS);
+            long asked = ask;
+            return read(take, page -> ahead.read(asked));
+        }
+        Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && untold.isEmpty() ? ahead.gapAhead() : null;
+        if (stop != null) {
+            return stop(next, stop, ahead.hasEventsWithin(stop));
+        }
+        if (!hasNews) {
+            place(next, ahead, next.waits() && ledger.source.finish() == null ? PLACE_MS : 0);
+            return nothing(next, room > 0 ? away : null);
+        }
+        Handout handout = handout(next);
+        if (take.max() > 0) {
+            if (handout.giveDue(offer, fetched)) {
+                handout.giveNew(ahead, room);
+            }
+            handout.tell(untold);
+            untold.clear();
+            fetched = Map.of();
+        }
+        answer(next, handout, true);
+        return Turn.ANSWERED;
+    }
+
+    /** A take gets all that the stream had when the take came, up to its limits. Only a filter's search may be cut short, or any take while memory is short. */
+    private boolean needsPage(Waiting next, Feed ahead, int room, boolean hasNews) {
+        if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
+                || (hasNews && !memory.hasSpare())) {
+            return false;
+        }
+        long pages = reads - next.reads;
+        if (group.settings.filter() != null && (hasNews ? pages >= SEARCH_PAGES : next.overdue && pages > 0)) {
+            return false;
+        }
+        return ahead.endAsk < (hasNews || !next.waits() ? next.ask : ask);
+    }
+
+    /** Stores how far a filter has come without a match, unless that was done a short while ago. */
+    private void place(Waiting next, Feed ahead, long pauseMs) {
+        if (ahead.skippable() != null && usedMs - placedMs >= pauseMs) {
+            placedMs = usedMs;
+            handout(next).giveNew(ahead, 0);
+        }
+    }
+
+    private Turn nothing(Waiting next, @Nullable Throwable away) {
+        String full = group.fullness();
+        if (!full.isEmpty()) {
+            ledger.ports.notices().warn(ledger.id(group), full, Notices.STATE_MS);
+        }
+        boolean passing = away instanceof Problem problem && problem.kind().retryable();
+        if (next.waits() && (away == null || passing) && (next.take.waitsOn() || !group.hasFinished(ledger.source))) {
+            return Turn.WAITS;
+        }
+        if (away != null) {
+            fail(next, away);
+        } else {
+            answer(next, handout(next), group.settings.filter() != null && next.overdue && isSearching(next));
+        }
+        return Turn.ANSWERED;
+    }
+
+    private boolean isSearching(Waiting next) {
+        return feed != null
+                && feed.endAsk < next.ask
+                && Offer.of(group, next.take).room() > 0;
+    }
+
+    private Turn stop(Waiting next, Gap gap, boolean hasEvents) {
+        Generation generation = ledger.source.id().generation();
+        String cause = gap.reason() == Gap.Reason.RESET
+                ? "the stream's key was written anew"
+                : (hasEvents ? "some" : "the") + " events up to " + generation.idText(gap.to()) + " are missing";
+        String advice = hasEvents
+                ? "set on_gap to continue to get the others, or move the group to skip them all"
+                : "move the group to go on";
+        fail(next, verbs.stopped(cause, gap.reason(), advice, gap.to()));
+        return Turn.ANSWERED;
+    }
+
+    private Handout handout(Waiting next) {
+        return new Handout(group, verbs, next.take, ledger.ports.clock().wallMs());
+    }
+
+    private void answer(Waiting next, Handout handout, boolean more) {
+        next.cancelTimer.run();
+        Taken taken = handout.answer(ledger.source, more);
+        next.handed.hold(Pinned.bytes(taken.events()));
+        ledger.answer(taken).onComplete(next.answer);
+    }
+
+    /** A take's acknowledgements are stored before it fails. */
+    private void fail(Waiting next, Throwable why) {
+        next.cancelTimer.run();
+        ledger.journal.stored().onComplete(stored -> next.answer.fail(why), next.answer::fail);
+    }
+
+    // ---- reading
+
+    private Future<Void> fetch(Offer offer, Take take, Lease room) {
+        List<Position> ids = offer.due().stream().map(kept -> kept.id).toList();
+        return Fetch.of(ledger, ids, take.bytesMax(), room).map(found -> {
+            if (!ledger.has(group)) {
+                return null;
+            }
+            fetched = found.events;
+            if (group.settings.stopsAtGap()) {
+                // The due events before a loss are delivered first.
+                verbs.stopAt(found.gone.headMap(ids.get(0), true));
+            } else {
+                verbs.miss(found.gone.keySet())
+                        .forEach(id -> untold.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
+            }
+            return null;
+        });
+    }
+
+    /** Only the first read of a turn may go on at once, so that a long search doesn't hold the event loop. */
+    private Turn read(Take take, Function<Lease, Future<Void>> read) {
+        long asked = ask;
+        reads++;
+        countPages();
+        // A socket's take keeps its place in the queue, as a subscription does.
+        Future<Void> noted = ledger.withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
+                .andThen(done -> {
+                    countPages();
+                    failure = done.cause();
+                    failedAsk = asked;
+                });
+        if (noted.isComplete() && mayGoOn) {
+            mayGoOn = false;
+            return Turn.AGAIN;
+        }
+        reading = true;
+        noted.onComplete(done -> loop.postInTurn(() -> {
+            reading = false;
+            // Takes that came during a failed read share its failure.
+            failedAsk = done.failed() ? ask : failedAsk;
+            serve();
+            offerPages();
+        }));
+        return Turn.READING;
+    }
+
+    // ---- time
+
+    /** One timer serves due events, retries and the rest. None runs for a group that nobody uses. */
+    private void setAlarm() {
+        long nowMs = ledger.ports.nowMs();
+        long atMs = waiting.isEmpty() ? usedMs + REST_MS : Math.min(group.nextDueMs(), nextLookMs(nowMs));
+        atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
+        if (atMs < alarmMs) {
+            cancelAlarm.run();
+            alarmMs = atMs;
+            cancelAlarm = loop.schedule(Math.max(1, atMs - nowMs), this::alarm);
+        }
+    }
+
+    private long nextLookMs(long nowMs) {
+        if (failure != null) {
+            return nowMs + RETRY_MS;
+        }
+        return feed != null && feed.skippable() != null
+                ? Math.max(nowMs, placedMs) + PLACE_MS
+                : nowMs + GroupLimits.WAIT_MS_MAX;
+    }
+
+    private void alarm() {
+        alarmMs = Long.MAX_VALUE;
+        if (!ledger.has(group)) {
+            return;
+        }
+        if (waiting.isEmpty() && !reading && ledger.ports.nowMs() - usedMs >= REST_MS) {
+            rest();
+            return;
+        }
+        ask += failure == null ? 0 : 1;
+        serve();
+        setAlarm();
+    }
+}

@@ -1,0 +1,301 @@
+package dev.tidemark.group.delivery;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Notices;
+import dev.tidemark.group.Release;
+import dev.tidemark.group.Settle;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.Mark;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what happens to the pending events of one group, but for takes and claims. One event loop. */
+final class Verbs {
+
+    private static final long DELAY_MS_FIRST = 1_000;
+    private static final long DELAY_MS_LAST = 300_000;
+    private static final String USED_UP = "max_deliveries";
+
+    /** Number of consumers that a group may have even if others have used up the quota, until that is exceeded by half. */
+    private static final int CONSUMERS_ASSURED = 16;
+
+    private final Ledger ledger;
+    private final Group group;
+
+    Verbs(Ledger ledger, Group group) {
+        this.ledger = ledger;
+        this.group = group;
+    }
+
+    void change(Change change) {
+        ledger.change(group.name, change);
+    }
+
+    void mark(Position id, Mark mark) {
+        change(new Change.Hold(mark, List.of(id)));
+    }
+
+    void count(long passed, long acknowledged, long filtered, long missed) {
+        if (passed + acknowledged + filtered + missed > 0) {
+            change(new Change.Count(group.tally.plus(passed, acknowledged, filtered, missed)));
+        }
+    }
+
+    /**
+     * Makes room for a consumer that is new, at the cost of an idle one.
+     *
+     * @throws Problem overloaded if there is no room
+     */
+    void admit(String consumer) {
+        if (group.consumers.containsKey(consumer)) {
+            return;
+        }
+        ClientMemory memory = ledger.ports.memory();
+        long quota = memory.quota(MemoryUse.CONSUMERS);
+        long needed = GroupLimits.consumerBytes(consumer);
+        long surplus = memory.bytes(MemoryUse.CONSUMERS)
+                + needed
+                - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
+        long bytesMax = group.consumerBytes - Math.min(surplus, needed);
+        while (group.consumerBytes > bytesMax) {
+            if (!forgetIdlest()) {
+                throw memory.refusal(MemoryUse.CONSUMERS);
+            }
+        }
+    }
+
+    /** Forgets the consumer without events that has been idle for longest. False if all have events. */
+    @CanIgnoreReturnValue
+    private boolean forgetIdlest() {
+        Optional<String> idlest = group.consumers.entrySet().stream()
+                .filter(known -> known.getValue().pending == 0)
+                .min(Comparator.comparingLong(known -> known.getValue().seenMs))
+                .map(Map.Entry::getKey);
+        idlest.ifPresent(name -> change(new Change.Leave(name)));
+        return idlest.isPresent();
+    }
+
+    /** Notes a call of a consumer, and adds one that is new. */
+    Holder meet(String consumer) {
+        if (!group.consumers.containsKey(consumer)) {
+            if (group.consumers.size() >= GroupLimits.CONSUMERS_MAX) {
+                forgetIdlest();
+            }
+            change(new Change.Join(consumer));
+        }
+        Holder holder = Objects.requireNonNull(group.consumers.get(consumer));
+        holder.seenMs = ledger.ports.nowMs();
+        return holder;
+    }
+
+    /** Gives the number of the consumer's pending events, which are forgotten. */
+    long remove(String consumer) {
+        if (!group.consumers.containsKey(consumer)) {
+            return 0;
+        }
+        List<Position> own = group.pending.values().stream()
+                .filter(kept -> kept.mark.consumer().equals(consumer))
+                .map(kept -> kept.id)
+                .toList();
+        forget(own);
+        count(0, own.size(), 0, 0);
+        change(new Change.Leave(consumer));
+        return own.size();
+    }
+
+    private void forget(List<Position> ids) {
+        for (int from = 0; from < ids.size(); from += GroupLimits.EVENTS_MAX) {
+            change(new Change.Forget(ids.subList(from, Math.min(ids.size(), from + GroupLimits.EVENTS_MAX))));
+        }
+    }
+
+    /** Forgets those of the events that are pending, because the stream no longer has them. Gives their ids. */
+    List<Position> miss(Collection<Position> gone) {
+        List<Position> missed = gone.stream().filter(group.pending::containsKey).toList();
+        forget(missed);
+        count(0, 0, 0, missed.size());
+        if (!missed.isEmpty()) {
+            warnOfLoss();
+        }
+        return missed;
+    }
+
+    /** Stops the group at the first of these events that is pending, if the group has {@code on_gap: stop}. */
+    void stopAt(NavigableMap<Position, Gap.Reason> gone) {
+        gone.entrySet().stream()
+                .filter(event -> group.pending.containsKey(event.getKey()))
+                .findFirst()
+                .ifPresent(event -> group.gone = gapOf(event.getKey(), event.getValue()));
+    }
+
+    Gap gapOf(Position id, Gap.Reason reason) {
+        return new Gap(ledger.source.id().generation().lastBelow(id), id, reason, 1);
+    }
+
+    /** The refusal of a group that the loss of a pending event has stopped. */
+    Problem stoppedByPending(Gap gone) {
+        return stopped(
+                "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
+                gone.reason(),
+                "to go on, move the group to its own position, "
+                        + ledger.source.id().generation().idText(group.position),
+                group.position);
+    }
+
+    /** Warns that the group has stopped, and gives the refusal. A move to {@code cursor} ends the stop. */
+    Problem stopped(String cause, Gap.Reason reason, String advice, Position cursor) {
+        String text = cause + " (" + reason.text() + "), and on_gap is stop; " + advice;
+        ledger.ports.notices().warn(ledger.id(group), text, Notices.STATE_MS);
+        return new Problem(Problem.Kind.EXPIRED, ledger.id(group) + ": " + text)
+                .with("reason", reason.text())
+                .with("cursor", new Cursor(ledger.source.id().generation(), cursor).toString());
+    }
+
+    void warnOfLoss() {
+        ledger.ports
+                .notices()
+                .warn(ledger.id(group), "events were gone before the group was done with them", Notices.LOSS_MS);
+    }
+
+    /** Ends the delays and the waits for acknowledgements whose time is over. */
+    void expire() {
+        long nowMs = ledger.ports.nowMs();
+        if (group.nextDueMs() > nowMs) {
+            return;
+        }
+        group.endDelays();
+        List<Kept> over = group.held.stream()
+                .takeWhile(kept -> group.dueAtMs(kept) <= nowMs)
+                .toList();
+        giveBack(over, kept -> 0);
+    }
+
+    /** Makes held events due after a delay, or dead. In an ordered group, all held events follow. */
+    private void giveBack(List<Kept> events, ToLongFunction<Kept> delayMs) {
+        long wallMs = ledger.ports.clock().wallMs();
+        long longestMs = -1;
+        for (Kept kept : events) {
+            if (group.isUsedUp(kept)) {
+                bury(kept);
+            } else if (group.settings.ordered()) {
+                longestMs = Math.max(longestMs, delayMs.applyAsLong(kept));
+            } else {
+                delay(kept, wallMs, delayMs.applyAsLong(kept));
+            }
+        }
+        if (longestMs >= 0) {
+            for (Kept kept : List.copyOf(group.held)) {
+                delay(kept, wallMs, longestMs);
+            }
+        }
+    }
+
+    /** Makes a dead letter of an event that has used up its deliveries. */
+    void bury(Kept kept) {
+        mark(kept.id, kept.mark.dead(USED_UP));
+    }
+
+    private void delay(Kept kept, long wallMs, long delayMs) {
+        mark(kept.id, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
+    }
+
+    /** Makes the events of a take due as if they had never been given. */
+    void withdraw(String consumer, long ticket) {
+        List<Kept> given = group.held.stream()
+                .filter(kept -> kept.mark.ticket() == ticket && kept.isHeldBy(consumer))
+                .toList();
+        given.forEach(kept -> mark(kept.id, kept.mark.dueWith(kept.mark.deliveries() - 1)));
+    }
+
+    /**
+     * Carries out a release, and gives the number of its ids that it applied to.
+     *
+     * @param forced events of the stream that become pending if they aren't
+     */
+    int release(Release release, Set<Position> forced) {
+        long wallMs = ledger.ports.clock().wallMs();
+        List<Position> released = new ArrayList<>();
+        for (Position id : release.ids()) {
+            Kept kept = group.pending.get(id);
+            if (kept != null || (forced.contains(id) && !group.keeps(id) && group.roomToKeep() > 0)) {
+                Mark before = kept == null ? Mark.held(Release.NOBODY, 0, wallMs, 0) : kept.mark;
+                mark(id, Mark.held(Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
+                count(kept == null ? 1 : 0, 0, 0, 0);
+                released.add(id);
+            }
+        }
+        // Where a hopeless event can't die, it waits for a claim. Takes would give it again and again.
+        giveBack(
+                released.stream()
+                        .distinct()
+                        .map(id -> Objects.requireNonNull(group.pending.get(id)))
+                        .filter(kept -> release.cause() != Release.Cause.HOPELESS || group.isUsedUp(kept))
+                        .toList(),
+                kept -> 0);
+        return released.size();
+    }
+
+    Groups.Settled settle(Settle settle) {
+        Holder holder = group.consumers.get(settle.consumer());
+        if (holder != null) {
+            holder.seenMs = ledger.ports.nowMs();
+        }
+        List<Position> ids = settle.ids() == null ? List.copyOf(group.dead.keySet()) : settle.ids();
+        Set<Kept> found = new LinkedHashSet<>();
+        List<Position> ignored = new ArrayList<>();
+        for (Position id : ids) {
+            Kept kept = target(settle, id);
+            if (kept == null || !found.add(kept)) {
+                ignored.add(id);
+            }
+        }
+        String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
+        Long delayMs = settle.delayMs();
+        switch (settle.verb()) {
+            case ACK -> {
+                // Also ignored ids are stored. That fails if this state is outdated, and a newer owner has given them
+                // out.
+                forget(ids);
+                count(0, found.size(), 0, 0);
+            }
+            case RELEASE -> giveBack(List.copyOf(found), kept -> delayMs == null ? growingDelayMs(kept) : delayMs);
+            case EXTEND -> found.forEach(group::extend);
+            case REJECT -> found.forEach(kept -> mark(kept.id, kept.mark.dead(reason)));
+            case RETRY -> found.forEach(kept -> mark(kept.id, kept.mark.dueWith(0)));
+        }
+        return new Groups.Settled(found.size(), ignored);
+    }
+
+    /** The event with that id if the verb applies to it; else null. */
+    private @Nullable Kept target(Settle settle, Position id) {
+        Kept kept = group.pending.get(id);
+        return switch (settle.verb()) {
+            case ACK -> kept == null ? group.dead.get(id) : kept;
+            case RETRY -> group.dead.get(id);
+            case RELEASE, EXTEND, REJECT -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
+        };
+    }
+
+    private static long growingDelayMs(Kept kept) {
+        long doublings = Math.max(0, Math.min(kept.mark.deliveries() - 1, 20));
+        return Math.min(DELAY_MS_LAST, DELAY_MS_FIRST << doublings);
+    }
+}

@@ -1,0 +1,241 @@
+package dev.tidemark.group.journal;
+
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupPorts;
+import dev.tidemark.group.JournalLog;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the changes of a stream's groups, and snapshots of them. One append is under way at a time, and names the end that it expects. So
+ * changes that come meanwhile share the next force, and a writer with an outdated state stores nothing. After a failure the journal is of
+ * no more use. One event loop.
+ */
+public final class Journal {
+
+    /** A snapshot is due when later records exceed both this and four times its size. A load reads no more than that. */
+    private static final long RECORD_BYTES_MIN = 64 << 10;
+
+    /** Files are hourly, and only those before a snapshot can go. */
+    private static final long SNAPSHOT_MS = 3_600_000;
+
+    private static final int APPEND_BYTES = 512 << 10;
+
+    /**
+     * A snapshot that is stored.
+     *
+     * @param first id of its first part
+     * @param last id of its last part
+     */
+    public record Snapshot(Position first, Position last, JournalRecord.Part part, long bytes) {}
+
+    /** @param round number of the round whose records must be stored */
+    private record Waiter(long round, Promise<Void> stored) {}
+
+    private final JournalLog log;
+    private final GroupPorts ports;
+    private final Generation generation;
+    private final Consumer<RecordPacker> state;
+    private final Consumer<Problem> failed;
+
+    private final RecordPacker fresh = new RecordPacker();
+
+    /** The records of the round under way that aren't sent yet. */
+    private final Deque<JournalRecord> unsent = new ArrayDeque<>();
+
+    private final Deque<Waiter> waiters = new ArrayDeque<>();
+    private long round;
+    private boolean writing;
+    private boolean snapshotWanted;
+    private @Nullable Problem failure;
+
+    private Position end;
+    private @Nullable Snapshot newest;
+    private long bytesSince;
+    private Position partsFrom = Position.ZERO;
+    private long partsBytes;
+
+    /** The snapshot whose predecessor becomes the journal's start once archive and tier have both. */
+    private @Nullable Snapshot awaited;
+
+    /**
+     * @param state adds the changes that build the present state
+     * @param failed told once if an append fails
+     */
+    public Journal(
+            JournalLog log,
+            JournalLoad.Found found,
+            Generation generation,
+            GroupPorts ports,
+            Consumer<RecordPacker> state,
+            Consumer<Problem> failed) {
+        this.log = log;
+        this.ports = ports;
+        this.generation = generation;
+        this.state = state;
+        this.failed = failed;
+        end = found.end();
+        newest = found.snapshot();
+        awaited = newest;
+        bytesSince = found.bytesSince();
+        prune();
+        if (newest != null) {
+            log.hold(newest.first).onSuccess(held -> {
+                if (!held) {
+                    snapshot();
+                }
+            });
+        }
+    }
+
+    /** Stores a change that the state has already. */
+    public void add(String group, Change change) {
+        fresh.add(group, change);
+        writeSoon();
+    }
+
+    /** Stores the whole state. */
+    public void snapshot() {
+        snapshotWanted = true;
+        writeSoon();
+    }
+
+    /** Completes when all changes so far are stored. */
+    public Future<Void> stored() {
+        if (failure != null || !writing) {
+            return failure == null ? Future.succeededFuture() : Future.failedFuture(failure);
+        }
+        Promise<Void> stored = Promise.promise();
+        waiters.add(new Waiter(hasFresh() ? round + 1 : round, stored));
+        return stored.future();
+    }
+
+    /** Completes when all changes so far would outlive a loss of Redis. */
+    public Future<Void> archived() {
+        return stored().compose(done -> log.archive(end));
+    }
+
+    /** Stores nothing more, and fails all who wait. */
+    public void close(Problem why) {
+        if (failure == null) {
+            failure = why;
+            while (!waiters.isEmpty()) {
+                waiters.remove().stored.fail(why);
+            }
+        }
+    }
+
+    private boolean hasFresh() {
+        return snapshotWanted || !fresh.isEmpty();
+    }
+
+    private void writeSoon() {
+        if (!writing) {
+            writing = true;
+            ports.loop().post(this::write);
+        }
+    }
+
+    private void write() {
+        if (failure != null) {
+            return;
+        }
+        if (unsent.isEmpty()) {
+            beginRound();
+        }
+        List<JournalRecord> records = new ArrayList<>();
+        List<byte[]> texts = new ArrayList<>();
+        for (long bytes = 0; bytes < APPEND_BYTES && !unsent.isEmpty(); bytes += texts.get(texts.size() - 1).length) {
+            records.add(unsent.element());
+            texts.add(JournalCodec.write(unsent.remove()));
+        }
+        log.append(texts, end).onComplete(ids -> appended(records, texts, ids), this::refused);
+    }
+
+    /** The first snapshot, and one that was asked for, take the place of the round's changes, which build on no stored state. */
+    private void beginRound() {
+        round++;
+        List<JournalRecord> changes = fresh.take();
+        Snapshot last = newest;
+        long nowMs = ports.clock().wallMs();
+        boolean replaces = snapshotWanted || last == null;
+        snapshotWanted = false;
+        if (!replaces) {
+            unsent.addAll(changes);
+        }
+        if (replaces
+                || last == null
+                || bytesSince > Math.max(RECORD_BYTES_MIN, 4 * last.bytes)
+                || Math.abs(nowMs - last.part.atMs()) > SNAPSHOT_MS) {
+            unsent.addAll(parts(nowMs, last == null ? Position.ZERO : last.first));
+        }
+    }
+
+    private List<JournalRecord> parts(long nowMs, Position previous) {
+        RecordPacker packer = new RecordPacker();
+        state.accept(packer);
+        List<JournalRecord> all = packer.isEmpty() ? List.of(new JournalRecord("", List.of(), null)) : packer.take();
+        return IntStream.range(0, all.size())
+                .mapToObj(i -> new JournalRecord(
+                        all.get(i).group(),
+                        all.get(i).changes(),
+                        new JournalRecord.Part(i, all.size(), nowMs, generation, previous)))
+                .toList();
+    }
+
+    private void appended(List<JournalRecord> records, List<byte[]> texts, List<Position> ids) {
+        for (int i = 0; i < records.size(); i++) {
+            end = ids.get(i);
+            note(records.get(i).part(), texts.get(i).length);
+        }
+        prune();
+        long through = unsent.isEmpty() ? round : round - 1;
+        writing = !unsent.isEmpty() || hasFresh();
+        if (writing) {
+            ports.loop().post(this::write);
+        }
+        while (!waiters.isEmpty() && waiters.element().round <= through) {
+            waiters.remove().stored.complete();
+        }
+    }
+
+    private void note(JournalRecord.@Nullable Part part, int bytes) {
+        if (part == null) {
+            bytesSince += bytes;
+            return;
+        }
+        partsFrom = part.index() == 0 ? end : partsFrom;
+        partsBytes = part.index() == 0 ? bytes : partsBytes + bytes;
+        if (part.isLast()) {
+            newest = new Snapshot(partsFrom, end, part, partsBytes);
+            awaited = awaited == null ? newest : awaited;
+            var unused = log.hold(partsFrom);
+            bytesSince = 0;
+        }
+    }
+
+    private void prune() {
+        Snapshot kept = awaited;
+        if (kept != null && !kept.last.isAfter(log.kept())) {
+            log.prune(kept.part.previous().previous());
+            awaited = kept.equals(newest) ? null : newest;
+        }
+    }
+
+    private void refused(Throwable cause) {
+        if (failure == null) {
+            failed.accept(Problem.unavailable(
+                            Problem.Stored.UNKNOWN, "the state of groups can't be stored now: " + cause.getMessage())
+                    .causedBy(cause));
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package dev.tidemark.group.journal;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.JournalLog;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.Reads;
+import dev.tidemark.runtime.EventLoop;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a journal backwards to its newest whole snapshot. One event loop. */
+public final class JournalLoad {
+
+    private static final int PAGE_EVENTS = 256;
+    private static final long PAGE_BYTES = 256 << 10;
+
+    /**
+     * @param end id of the journal's newest event
+     * @param snapshot null if the journal is empty
+     * @param records the snapshot's parts and all later changes, oldest first
+     * @param bytesSince size of the later ones
+     * @param lacking true if some records after the snapshot may be lost
+     */
+    public record Found(
+            Position end,
+            Journal.@Nullable Snapshot snapshot,
+            List<JournalRecord> records,
+            long bytesSince,
+            boolean lacking) {}
+
+    private final Position end;
+    private final EventLoop loop;
+    private final Promise<Found> found = Promise.promise();
+    private final Deque<JournalRecord> later = new ArrayDeque<>();
+    private long laterBytes;
+    private boolean lacking;
+    private boolean damaged;
+
+    /** The last parts of the snapshot that is being read, with the id of the last one and their size. */
+    private final Deque<JournalRecord> parts = new ArrayDeque<>();
+
+    private Position partsEnd = Position.ZERO;
+    private long partsBytes;
+
+    private long consumerBytesLeft;
+
+    private JournalLoad(Position end, EventLoop loop, long consumerBytesMax) {
+        consumerBytesLeft = consumerBytesMax;
+        this.end = end;
+        this.loop = loop;
+    }
+
+    /** Fails as damaged if no snapshot can be read. */
+    public static Future<Found> read(JournalLog log, EventLoop loop, long consumerBytesMax) {
+        return log.end()
+                .compose(end -> log.newestFirst().compose(scan -> {
+                    JournalLoad load = new JournalLoad(end, loop, consumerBytesMax);
+                    load.next(scan);
+                    return load.found.future();
+                }));
+    }
+
+    private void next(Reads.Scan scan) {
+        scan.next(PAGE_EVENTS, PAGE_BYTES).onComplete(page -> read(scan, page), found::fail);
+    }
+
+    private void read(Reads.Scan scan, ReadPage page) {
+        if (!page.complete()) {
+            found.fail(new Problem(Problem.Kind.UNAVAILABLE, "a part of their journal is away"));
+            return;
+        }
+        for (int s = page.events().size() - 1; s >= 0; s--) {
+            Slice slice = page.events().get(s);
+            for (int i = slice.to() - 1; i >= slice.from(); i--) {
+                Position id = slice.chunk().position(i);
+                // A later record makes the first append fail, and is read by the load after that.
+                Journal.Snapshot whole =
+                        id.isAfter(end) ? null : add(id, slice.chunk().payload(i));
+                if (whole != null) {
+                    lacking |= page.gaps().stream().anyMatch(gap -> gap.to().isAfter(id));
+                    List<JournalRecord> records =
+                            Stream.concat(parts.stream(), later.stream()).toList();
+                    found.complete(new Found(end, whole, records, laterBytes, lacking));
+                    return;
+                }
+            }
+        }
+        lacking |= !page.gaps().isEmpty();
+        damaged |= page.gaps().stream().anyMatch(gap -> gap.reason() != Gap.Reason.LOST);
+        if (!page.end()) {
+            loop.postInTurn(() -> next(scan));
+        } else if (damaged || !later.isEmpty()) {
+            found.fail(
+                    new Problem(Problem.Kind.DAMAGED, "their journal is damaged, and none of its snapshots is whole"));
+        } else {
+            found.complete(new Found(end, null, List.of(), 0, lacking));
+        }
+    }
+
+    /** Takes the next older record. Gives the snapshot if that is whole now. */
+    private Journal.@Nullable Snapshot add(Position id, byte[] payload) {
+        JournalRecord record = JournalCodec.readOrNull(payload);
+        if (record == null) {
+            lacking = true;
+            damaged = true;
+            return null;
+        }
+        record = withFittingConsumers(record);
+        JournalRecord.Part part = record.part();
+        if (part == null) {
+            later.addFirst(record);
+            laterBytes += payload.length;
+            return null;
+        }
+        if (part.isLast()) {
+            parts.clear();
+            partsEnd = id;
+            partsBytes = 0;
+        } else if (parts.isEmpty()
+                || !part.precedes(Objects.requireNonNull(parts.element().part()))) {
+            return null;
+        }
+        parts.addFirst(record);
+        partsBytes += payload.length;
+        return part.index() == 0 ? new Journal.Snapshot(id, partsEnd, part, partsBytes) : null;
+    }
+
+    /** Forgets the oldest consumers of a journal that has more than this heap can hold. Those with pending events come back with these. */
+    private JournalRecord withFittingConsumers(JournalRecord record) {
+        List<Change> kept = new ArrayList<>(record.changes().size());
+        for (Change change : record.changes()) {
+            if (change instanceof Change.Leave leave) {
+                consumerBytesLeft += GroupLimits.consumerBytes(leave.consumer());
+            } else if (change instanceof Change.Join join) {
+                if (consumerBytesLeft <= 0) {
+                    continue;
+                }
+                consumerBytesLeft -= GroupLimits.consumerBytes(join.consumer());
+            }
+            kept.add(change);
+        }
+        return new JournalRecord(record.group(), kept, record.part());
+    }
+}

@@ -1,0 +1,34 @@
+package dev.tidemark.group.journal;
+
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One event of a journal.
+ *
+ * @param group empty in the snapshot of a stream without groups
+ * @param part null unless the record belongs to a snapshot
+ */
+public record JournalRecord(
+        String group, List<Change> changes, @Nullable Part part) {
+
+    /**
+     * The place of a record in a snapshot, which counts only with all its parts.
+     *
+     * @param atMs time of the snapshot, Unix milliseconds
+     * @param generation that of the stream whose groups these are
+     * @param previous id of the first part of the snapshot before; zero if there is none
+     */
+    public record Part(int index, int count, long atMs, Generation generation, Position previous) {
+
+        boolean isLast() {
+            return index == count - 1;
+        }
+
+        boolean precedes(Part next) {
+            return next.equals(new Part(index + 1, count, atMs, generation, previous));
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package dev.tidemark.group.journal;
+
+import dev.tidemark.group.GroupLimits;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Collects changes into records of a bounded size. Holds that follow each other with the same mark become one. */
+public final class RecordPacker {
+
+    private static final int CHANGES_MAX = 400;
+
+    private final List<JournalRecord> records = new ArrayList<>();
+    private int ids;
+
+    public void add(String group, Change change) {
+        int more = change instanceof Change.Hold hold
+                ? hold.ids().size()
+                : change instanceof Change.Forget forget ? forget.ids().size() : 0;
+        // A position stays in the record with the events that it has passed.
+        List<Change> changes = open(group, more, change instanceof Change.Place);
+        ids += more;
+        if (!(change instanceof Change.Hold hold)) {
+            changes.add(change);
+        } else if (!changes.isEmpty()
+                && changes.get(changes.size() - 1) instanceof Change.Hold last
+                && last.mark().equals(hold.mark())) {
+            last.ids().addAll(hold.ids());
+        } else {
+            changes.add(new Change.Hold(hold.mark(), new ArrayList<>(hold.ids())));
+        }
+    }
+
+    private List<Change> open(String group, int moreIds, boolean stays) {
+        JournalRecord last = records.isEmpty() ? null : records.get(records.size() - 1);
+        boolean fits = last != null
+                && last.group().equals(group)
+                && last.changes().size() < (stays ? 2 * CHANGES_MAX : CHANGES_MAX)
+                && ids + moreIds <= GroupLimits.EVENTS_MAX;
+        if (last == null || !fits) {
+            last = new JournalRecord(group, new ArrayList<>(), null);
+            records.add(last);
+            ids = 0;
+        }
+        return last.changes();
+    }
+
+    boolean isEmpty() {
+        return records.isEmpty();
+    }
+
+    /** Removes the records so far. */
+    List<JournalRecord> take() {
+        List<JournalRecord> taken = List.copyOf(records);
+        records.clear();
+        return taken;
+    }
+}

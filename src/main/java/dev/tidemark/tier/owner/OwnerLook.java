@@ -1,0 +1,61 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.TierOwner;
+import java.io.IOException;
+
+/**
+ * Decides when a server looks whether the tier is still its own. A look is a listing, which costs as much as an upload.
+ *
+ * <ul>
+ *   <li>Safety rests on the look <b>after</b> uploads, {@link #now}: a segment counts only once a look has begun after its upload ended.
+ *       One look serves any number of segments.
+ *   <li>The look <b>before</b> a change, {@link #unlessRecent}, keeps a replaced server from littering. A process can be paused behind any
+ *       look, so one of the last moments is as good as a new one.
+ * </ul>
+ *
+ * Calls block; any thread.
+ */
+final class OwnerLook {
+    /** Longer than the pause between two beats, and shorter than the distance that a successor keeps from our ids. */
+    private static final long RECENT_NS = 2_000_000_000L;
+
+    private static final long IDLE_NS = 60_000_000_000L;
+
+    private final TierOwner owner;
+    private final Clock clock;
+
+    // Guarded by this object.
+    /** True if the last look found our claim, and may be relied on. */
+    private boolean good;
+
+    private long lookedNs;
+
+    OwnerLook(TierOwner owner, Clock clock) {
+        this.owner = owner;
+        this.clock = clock;
+    }
+
+    /** @throws IOException if another server has taken the tier over, or if the store fails */
+    synchronized void now() throws IOException {
+        good = false;
+        owner.check();
+        lookedNs = clock.monotonicNs();
+        good = true;
+    }
+
+    void unlessRecent() throws IOException {
+        unlessWithin(RECENT_NS);
+    }
+
+    /** Looks once in a while, so that an idle server learns of a successor too. */
+    void nowAndThen() throws IOException {
+        unlessWithin(IDLE_NS);
+    }
+
+    private synchronized void unlessWithin(long ageNsMax) throws IOException {
+        if (!good || clock.monotonicNs() - lookedNs > ageNsMax) {
+            now();
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.PlainParts;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentBlocks;
+import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Gives a stored segment in format 1, piece by piece, the last one empty. Blocks; one thread at a time. */
+final class PlainSegment implements Supplier<byte[]> {
+    private static final int BLOCK_BYTES = 256 << 10;
+
+    private final SegmentCache cache;
+    private final ObjectStore.Stored object;
+    private final List<SegmentCodec.Block> written = new ArrayList<>();
+    private PlainParts parts = new PlainParts(new byte[0]);
+    private int next;
+    private long length;
+    private boolean ended;
+
+    PlainSegment(SegmentCache cache, ObjectStore.Stored object) {
+        this.cache = cache;
+        this.object = object;
+    }
+
+    @Override
+    public byte[] get() {
+        try {
+            byte[] piece = ended ? new byte[0] : length == 0 ? SegmentCodec.head(StreamObjects.EPOCH) : piece();
+            length += piece.length;
+            return piece;
+        } catch (IOException e) {
+            throw SegmentBlocks.away(e);
+        }
+    }
+
+    private byte[] piece() throws IOException {
+        Segment segment = cache.segment(object);
+        while (!parts.hasNext() && next < segment.blocks()) {
+            parts = new PlainParts(cache.block(segment, next++));
+        }
+        if (!parts.hasNext()) {
+            ended = true;
+            return SegmentCodec.foot(new SegmentCodec.Foot(written, segment.end()));
+        }
+        ArchiveCopy.Part part = parts.next(BLOCK_BYTES);
+        written.add(SegmentCodec.Block.of(part, length));
+        return SegmentCodec.block(part.excerpts());
+    }
+}

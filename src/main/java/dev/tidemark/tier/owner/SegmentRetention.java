@@ -1,0 +1,124 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.FileRule;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a stream's limits to its segments, by the rule of the local disk: the events of a roll file go together, oldest first, and those of
+ * the newest file stay. No event goes while the local disk has it. The local files alone can't decide, because a server that has started
+ * from the tier has only the newest events. One for each stream; one thread at a time.
+ */
+final class SegmentRetention {
+    /** The result of {@link #expired} if {@link #readFoot} must come first. */
+    static final int UNDECIDED = -1;
+
+    private final ObjectStore store;
+    private final Clock clock;
+
+    /** For an adopted stream, whose ids don't tell: the roll file in which each segment's last block begins. */
+    private final Map<SegmentChain.Part, Integer> feet = new HashMap<>();
+
+    private SegmentChain.@Nullable Part unread;
+
+    SegmentRetention(ObjectStore store, Clock clock) {
+        this.store = store;
+        this.clock = clock;
+    }
+
+    /**
+     * Number of the oldest segments that go. Those that a start needs stay. Doesn't block.
+     *
+     * @param localBegin everything up to here is gone from the local disk
+     */
+    int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin) {
+        // Journals and the shared queue have no limits. Their cut tells what is outdated.
+        boolean isHidden = stream.id().name().isHidden();
+        if (!isHidden && !stream.settings().prunesArchive() && stream.cut().equals(Position.ZERO)) {
+            return 0;
+        }
+        Position bound = isHidden ? stream.cut() : localBegin;
+        long neededFromMs = segments.through().ms() - Restore.neededMs(stream.settings());
+        int free = (int) segments.parts().stream()
+                .limit(Math.max(0, segments.parts().size() - 1))
+                .map(part -> part.range().through())
+                .takeWhile(last -> !last.isAfter(bound) && last.ms() <= neededFromMs)
+                .count();
+        if (free == 0 || !clock.trouble().isEmpty()) {
+            return 0;
+        }
+        unread = null;
+        int gone = isHidden ? free : overLimits(stream, segments, free);
+        return unread == null ? gone : UNDECIDED;
+    }
+
+    /** @param free most segments that may go */
+    private int overLimits(TierUpload.Source stream, SegmentChain segments, int free) {
+        StreamSettings settings = stream.settings();
+        FileRule rule = new FileRule(settings.roll(), stream.id().generation());
+        List<SegmentChain.Part> parts = segments.parts();
+        long oldestMs = settings.archiveMaxAgeMs() == Units.NONE ? 0 : clock.wallMs() - settings.archiveMaxAgeMs();
+        long bytes = segments.bytes();
+        int gone = 0;
+        while (gone < free && unread == null) {
+            int file = file(rule, parts, gone);
+            int end = gone + 1;
+            while (end < free && unread == null && file(rule, parts, end) <= file) {
+                end++;
+            }
+            boolean isOver = bytes > settings.ownArchiveMaxBytes()
+                    || !parts.get(gone).range().through().isAfter(stream.cut())
+                    || rule.newestMs(file, parts.get(end - 1).range().through()) < oldestMs;
+            if (!isOver || file >= file(rule, parts, parts.size() - 1)) {
+                break;
+            }
+            for (; gone < end; gone++) {
+                bytes -= parts.get(gone).object().bytes();
+            }
+        }
+        return gone;
+    }
+
+    /** The roll file of a segment's last event. In an adopted stream that is the next readable foot's file, which is never an earlier one. */
+    private int file(FileRule rule, List<SegmentChain.Part> parts, int index) {
+        if (rule.idsTellTime()) {
+            return rule.fileOf(parts.get(index).range().through());
+        }
+        for (SegmentChain.Part next : parts.subList(Math.min(index + 1, parts.size() - 1), parts.size())) {
+            Integer file = feet.get(next);
+            if (file == null) {
+                unread = next;
+                break;
+            }
+            if (file != FileRule.NONE) {
+                return file;
+            }
+        }
+        return FileRule.NONE;
+    }
+
+    /** Reads the foot that {@link #expired} has lacked. Blocks. */
+    void readFoot(SegmentChain segments) throws IOException {
+        SegmentChain.Part part = Objects.requireNonNull(unread);
+        feet.keySet().retainAll(Set.copyOf(segments.parts()));
+        try {
+            feet.put(part, FileRule.fileAt(Segment.open(store, part.object()).end()));
+        } catch (SegmentCodec.Damaged e) {
+            feet.put(part, FileRule.NONE);
+        }
+    }
+}

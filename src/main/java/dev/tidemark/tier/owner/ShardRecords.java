@@ -1,0 +1,64 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.SideBySide;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Decides between Redis's records of a shard's streams and those of the tier. Redis hears of each change first, but may come back from an
+ * older copy, and then names deleted streams again. So each deleted stream leaves one of the {@link Tombstones}. One thread.
+ */
+public final class ShardRecords {
+    private final Map<StreamId, StreamRecord> known;
+
+    /** @param inRedis the records and tombstones that Redis has */
+    public ShardRecords(Map<StreamId, StreamRecord> inRedis) {
+        known = new HashMap<>(inRedis);
+    }
+
+    /** The records and tombstones that Redis has, as far as the tier hasn't corrected them. */
+    public Collection<StreamRecord> all() {
+        return Collections.unmodifiableCollection(known.values());
+    }
+
+    /** The present record of a stream that the tier has. */
+    public StreamRecord present(StreamRecord inTier) {
+        StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
+            if (inTier.deleted() || inRedis.deleted()) {
+                return tombstone(inRedis);
+            }
+            return inTier.revision() > inRedis.revision() ? inTier : inRedis;
+        });
+        return present == null ? inTier : present;
+    }
+
+    /**
+     * The present records of Redis's streams that weren't restored from the tier. Blocks, for one request a stream.
+     *
+     * @param isRestored asked after {@link #present} has seen all records of the tier
+     */
+    public List<StreamRecord> rest(Predicate<StreamId> isRestored, ObjectStore store) throws IOException {
+        List<StreamRecord> rest = new ArrayList<>();
+        SideBySide.run(
+                known.values().stream()
+                        .filter(record -> !isRestored.test(record.id()))
+                        .toList(),
+                record -> record.deleted() || !Tombstones.has(store, record.id()) ? record : tombstone(record),
+                rest::add);
+        return rest;
+    }
+
+    /** Keeps the settings, because the removal from Redis needs the number of stripes. */
+    private static StreamRecord tombstone(StreamRecord record) {
+        return record.tombstone();
+    }
+}

@@ -1,0 +1,172 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.tier.owner.TierObjects.Unconfirmed;
+import dev.tidemark.tier.owner.TierUpload.Source;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The progress of one stream's copy, and the steps that move it. {@link TierUpload} owns it, and lends it to another thread for a step that
+ * blocks. Those steps throw unchecked exceptions if the stream was just deleted, or if its files can't be read.
+ */
+final class StreamUpload {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamUpload.class);
+
+    private final TierObjects objects;
+    private final boolean filesLeave;
+    private final SegmentRetention retention;
+
+    Source source;
+    /** True if the local archive was opened, so that its W is known. */
+    boolean known;
+    /** Time since when the tier lacks something; 0 if it has everything. */
+    long behindSinceNs;
+    /** True if the last turn ended before everything was copied. */
+    boolean goesOn;
+    /** Number of steps in a row that have failed. Such streams go last. */
+    int failed;
+    /** True if the stored record may be older than the settings, because an earlier server had no time to store it. */
+    boolean uncompared;
+    /** The segment of the last {@link #storeSegment}; null if there was none. */
+    @Nullable
+    Unconfirmed stored;
+
+    /** Settings at the last look at the stream's record; null before that. */
+    private @Nullable StreamSettings recorded;
+
+    private long recordedRevision;
+    /** Bytes of the local files when the last segment was stored. */
+    private long bytesThen;
+    /** W when the present turn began. */
+    private Position turnEnd = Position.ZERO;
+
+    StreamUpload(Source source, TierObjects objects, boolean filesLeave) {
+        this.source = source;
+        this.objects = objects;
+        this.filesLeave = filesLeave;
+        retention = objects.newRetention();
+    }
+
+    StreamId id() {
+        return source.id();
+    }
+
+    private ArchiveReader archive() {
+        return source.archive().get();
+    }
+
+    // ---- without I/O
+
+    private boolean filesExpire() {
+        return source.settings().prunesArchive() || id().name().isJournal();
+    }
+
+    private boolean isRecorded() {
+        return source.settings().equals(recorded) && source.revision() == recordedRevision;
+    }
+
+    /** True if {@link #settle} has nothing to do. */
+    boolean isSettled() {
+        try {
+            return known
+                    && isRecorded()
+                    && objects.expired(source, retention) == 0
+                    && !objects.lacksStart(id(), archive(), filesLeave || filesExpire());
+        } catch (RuntimeException gone) {
+            return true;
+        }
+    }
+
+    /** Notes whether the copy is behind, and brings S up to date. True if that has moved S. */
+    boolean compare(long nowNs) {
+        try {
+            ArchiveReader archive = archive();
+            if (!archive.readableThrough().isAfter(objects.through(id()))) {
+                behindSinceNs = 0;
+            } else if (behindSinceNs == 0) {
+                behindSinceNs = nowNs | 1;
+            }
+            return objects.moveSafeMark(id(), archive);
+        } catch (RuntimeException e) {
+            LOG.debug("{} was just deleted: {}", id(), e.getMessage());
+            behindSinceNs = 0;
+            return false;
+        }
+    }
+
+    /** Bytes by which the local files have grown since the last segment. */
+    long newBytes() {
+        try {
+            return archive().bytes() - bytesThen;
+        } catch (RuntimeException gone) {
+            return 0;
+        }
+    }
+
+    /** Number of entries that the copy of the shared queue lacks, or more; 0 for a stream. */
+    long newEntries() {
+        return id().name().isShared()
+                ? archive().readableThrough().ms() - objects.through(id()).ms()
+                : 0;
+    }
+
+    /** Notes that the segment of {@link #storeSegment}, which began at {@code beganNs}, counts now. */
+    void confirmed(long beganNs) {
+        goesOn = stored != null && turnEnd.isAfter(objects.through(id()));
+        stored = null;
+        if (!goesOn) {
+            // Any events that the tier still lacks were archived during this turn.
+            behindSinceNs = beganNs | 1;
+        }
+    }
+
+    // ---- steps that block
+
+    /** Opens the archive, stores changed settings, prunes, and reads where the copy begins, each if needed. */
+    void settle() throws IOException {
+        ArchiveReader archive = archive();
+        if (!known) {
+            archive.open();
+            objects.forgetDamagedEnd(id(), archive);
+            known = true;
+            if (id().name().isShared()) {
+                objects.tellOfOtherQueues(id());
+            }
+            bytesThen = objects.through(id()).equals(Position.ZERO) ? 0 : archive.bytes();
+        }
+        if (!isRecorded()) {
+            if (recorded != null || !objects.records.has(id())) {
+                storeRecord();
+            } else {
+                uncompared = true;
+            }
+            recorded = source.settings();
+            recordedRevision = source.revision();
+        }
+        objects.prune(source, retention);
+        objects.learnStart(id(), archive, filesLeave, filesExpire());
+    }
+
+    void storeRecord() throws IOException {
+        var unused = objects.records.store(id(), objects.recordOf(archive()));
+        uncompared = false;
+    }
+
+    /** @param awaited true if a client waits for the segment */
+    void storeSegment(boolean turnBegins, boolean awaited) throws IOException {
+        ArchiveReader archive = archive();
+        long bytes = archive.bytes();
+        if (turnBegins) {
+            storeRecord();
+            turnEnd = archive.readableThrough();
+        }
+        stored = objects.storeSegment(id(), source.settings(), archive, awaited);
+        bytesThen = bytes;
+    }
+}

@@ -1,0 +1,113 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentChain;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The archive's copy in an object store. {@link #upload} keeps it up to date. Readers get events from it that the local disk doesn't have any
+ * more.
+ */
+public final class Tier {
+    /** Greatest size of the packed blocks that are kept for readers. */
+    private static final long CACHE_BYTES_MAX = 64 << 20;
+    /** The part of the heap that they may take. */
+    private static final int CACHE_HEAP_SHARE = 16;
+
+    private final TierIndex index = new TierIndex();
+    private final SegmentCache cache;
+    /** True if readers see no watermark above S, because the next owner has only the tier. */
+    private final boolean showsOnlyCopied;
+    /** Name of the file in the data directory that tells that only the tier has older events. */
+    public static final String NEEDED = "needs-tier";
+
+    public final TierUpload upload;
+    public final TierFigures figures;
+
+    /**
+     * The rules for uploads.
+     *
+     * @param maxLagMs greatest age of an archived event that the tier lacks
+     * @param uploadsPerMinute bound for uploads made for age
+     * @param filesLeave true if old local files leave the disk once the tier has them
+     */
+    public record Pace(long maxLagMs, int uploadsPerMinute, boolean filesLeave) {}
+
+    /**
+     * @param data the data directory
+     * @param servers most servers that share the heap
+     * @param sources gives the streams of this server
+     * @param moved is told of each stream whose safe mark has moved
+     */
+    public Tier(
+            ObjectStore store,
+            TierOwner owner,
+            Path data,
+            int servers,
+            Pace pace,
+            Supplier<Collection<TierUpload.Source>> sources,
+            Consumer<StreamId> moved,
+            Clock clock) {
+        showsOnlyCopied = owner.isAppointed();
+        cache = new SegmentCache(
+                store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
+        figures = new TierFigures(clock, pace.maxLagMs());
+        upload = new TierUpload(
+                new TierObjects(store, index, owner, data, clock, figures), sources, moved, clock, pace, figures);
+    }
+
+    /** The size of a stream's copy, with as many of the oldest segments as it takes to free {@code wantedBytes}. Doesn't block. */
+    public ArchiveSize size(StreamId stream, long wantedBytes) {
+        SegmentChain segments = index.of(stream).segments();
+        List<ArchiveSize.Piece> removable = wantedBytes <= 0 || segments.isEmpty()
+                ? List.of()
+                : segments.withoutLast().parts().stream()
+                        .map(part -> new ArchiveSize.Piece(
+                                part.range().through(), part.object().bytes()))
+                        .toList();
+        return ArchiveSize.of(segments.bytes(), removable, wantedBytes);
+    }
+
+    /** The safe mark S. */
+    public Position safe(StreamId stream) {
+        return index.safeMark(stream);
+    }
+
+    /** The mark up to which local files may leave: S, once readers can find their events in the tier. */
+    public Position readable(StreamId stream) {
+        return index.of(stream).start() == null ? Position.ZERO : safe(stream);
+    }
+
+    /**
+     * A stream's archive with its older events from the tier.
+     *
+     * @param stripes number of the stream's stripes
+     */
+    public ArchiveReader over(ArchiveReader local, StreamId stream, int stripes) {
+        return over(local, stream, stripes, () -> safe(stream));
+    }
+
+    /** @param copied gives the position up to which the tier has the stream, maybe in the shared queue */
+    public ArchiveReader over(ArchiveReader local, StreamId stream, int stripes, Supplier<Position> copied) {
+        return new TieredArchive(
+                local,
+                index,
+                StreamObjects.of(stream),
+                cache,
+                stream.generation(),
+                stripes == 1 ? 0 : -1,
+                () -> showsOnlyCopied ? copied.get() : Position.MAX);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.SideBySide;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The objects that the tier no longer needs. A deletion that fails is tried again later, and holds up neither uploads nor other deletions.
+ * Nothing here outlives the process, because a later owner finds the same objects needless. Calls block; one thread, unless noted.
+ */
+final class TierDeletions {
+    /** Time for which a replaced segment stays, because somebody may be reading it. */
+    private static final long REPLACED_NS = 600_000_000_000L;
+
+    /** Time after which deletions stop until the next turn, because uploads wait meanwhile. */
+    private static final long TURN_NS = 500_000_000;
+
+    private static final long RETRY_NS = 30_000_000_000L;
+
+    private final ObjectStore store;
+    private final OwnerLook look;
+    private final Clock clock;
+    private final TierFigures figures;
+
+    private final Deque<Deletion> due = new ConcurrentLinkedDeque<>();
+    /** Replaced segments and failed deletions, the first that becomes due at the head. */
+    private final Queue<Later> later = new PriorityQueue<>((one, other) -> Long.signum(one.dueNs - other.dueNs));
+    /** Names whose last deletion has failed. */
+    private final Set<String> stuck = new HashSet<>();
+
+    private record Later(Deletion deletion, long dueNs) {}
+
+    private record Deletion(String name, Runnable afterwards) {}
+
+    private record Tried(Deletion deletion, @Nullable IOException failure) {}
+
+    TierDeletions(ObjectStore store, OwnerLook look, Clock clock, TierFigures figures) {
+        this.store = store;
+        this.look = look;
+        this.clock = clock;
+        this.figures = figures;
+    }
+
+    /** Any thread. */
+    void soon(String name) {
+        due.add(new Deletion(name, () -> {}));
+    }
+
+    void afterReaders(String name) {
+        later.add(new Later(new Deletion(name, () -> {}), clock.monotonicNs() + REPLACED_NS));
+    }
+
+    /** Deletes {@code last} once all the others are gone, and then calls {@code done}. Any thread. */
+    void inOrder(List<String> others, String last, Runnable done) {
+        AtomicInteger left = new AtomicInteger(others.size() + 1);
+        Runnable oneLess = () -> {
+            if (left.decrementAndGet() == 0) {
+                due.addFirst(new Deletion(last, done));
+            }
+        };
+        others.forEach(name -> due.add(new Deletion(name, oneLess)));
+        oneLess.run();
+    }
+
+    /**
+     * Deletes for a short time, in waves that grow while the store takes them. True if another turn has something to do at once.
+     *
+     * @throws IOException if the tier may not be ours any more
+     */
+    boolean turn() throws IOException {
+        long sinceNs = clock.monotonicNs();
+        while (!later.isEmpty() && sinceNs - later.element().dueNs() >= 0) {
+            due.add(later.remove().deletion());
+        }
+        int size = 1;
+        while (!due.isEmpty() && clock.monotonicNs() - sinceNs < TURN_NS) {
+            look.unlessRecent();
+            List<Deletion> wave = new ArrayList<>();
+            while (wave.size() < size && !due.isEmpty()) {
+                wave.add(due.remove());
+            }
+            int laterBefore = later.size();
+            SideBySide.run(wave, this::attempt, this::ended);
+            if (later.size() - laterBefore == wave.size()) {
+                return false;
+            }
+            size = Math.min(SideBySide.THREADS, 2 * size);
+        }
+        return !due.isEmpty();
+    }
+
+    private Tried attempt(Deletion deletion) {
+        try {
+            store.delete(deletion.name());
+            return new Tried(deletion, null);
+        } catch (IOException e) {
+            return new Tried(deletion, e);
+        }
+    }
+
+    private void ended(Tried tried) {
+        Deletion deletion = tried.deletion();
+        if (tried.failure() == null) {
+            deletion.afterwards().run();
+            if (stuck.remove(deletion.name()) && stuck.isEmpty()) {
+                figures.deletesAgain();
+            }
+            return;
+        }
+        later.add(new Later(deletion, clock.monotonicNs() + RETRY_NS));
+        stuck.add(deletion.name());
+        figures.deletionFailed(
+                String.valueOf(Objects.requireNonNull(tried.failure()).getMessage()));
+    }
+}

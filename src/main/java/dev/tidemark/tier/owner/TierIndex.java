@@ -1,0 +1,68 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.SegmentChain;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The segments of every stream in the tier, as readers see them. {@link TierUpload} writes; any thread reads, without I/O. */
+final class TierIndex {
+    /**
+     * The copy of one stream.
+     *
+     * @param start the beginning of the first segment; null as long as nobody needed it
+     */
+    record Copied(SegmentChain segments, CopiedPages.@Nullable Start start) {
+        static final Copied NOTHING = new Copied(SegmentChain.EMPTY, null);
+
+        Position through() {
+            return segments.through();
+        }
+    }
+
+    private final Map<StreamObjects, Copied> streams = new ConcurrentHashMap<>();
+    /** S of each stream. */
+    private final Map<StreamId, Position> safe = new ConcurrentHashMap<>();
+
+    private volatile boolean loaded;
+
+    /** False until the tier was listed for the first time. Before that, nobody knows what it has. */
+    boolean isLoaded() {
+        return loaded;
+    }
+
+    void loaded(Map<StreamObjects, Copied> found) {
+        streams.putAll(found);
+        loaded = true;
+    }
+
+    Copied of(StreamId stream) {
+        return of(StreamObjects.of(stream));
+    }
+
+    Copied of(StreamObjects stream) {
+        return streams.getOrDefault(stream, Copied.NOTHING);
+    }
+
+    Position safeMark(StreamId stream) {
+        return safe.getOrDefault(stream, Position.ZERO);
+    }
+
+    /** Sets S; true if that has moved it. */
+    boolean safe(StreamId stream, Position through) {
+        return !through.equals(safe.put(stream, through));
+    }
+
+    void put(StreamObjects stream, Copied copied) {
+        streams.put(stream, copied);
+    }
+
+    void forget(StreamId stream) {
+        safe.remove(stream);
+        streams.remove(StreamObjects.of(stream));
+    }
+}

@@ -1,0 +1,459 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.SegmentPacker;
+import dev.tidemark.tier.StopMark;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.owner.TierIndex.Copied;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentChain.Part;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The objects of the tier, as the server that owns it stores and removes them. The epoch of the {@link TierOwner} stands in their names, so
+ * an old server that comes back overwrites nothing. A new segment counts only after a look at the owner ({@link OwnerLook}). Nothing is
+ * removed before what replaces it is stored. Calls block. One thread at a time for each stream; the others only on the uploading thread.
+ */
+class TierObjects {
+    private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
+    /** A newest segment below this size is written again with what came since, so that there are few objects. */
+    private static final long SMALL_BYTES = 2 << 20;
+    /** The same while clients wait for uploads. These come many times a second, and each replaced segment stays for a while. */
+    private static final long SMALL_AWAITED_BYTES = 32 << 10;
+    /** The same for the shared queue, which may be uploaded at each beat. */
+    private static final long SMALL_QUEUE_BYTES = 128 << 10;
+
+    private final ObjectStore store;
+    private final TierIndex index;
+    private final TierOwner owner;
+    private final TierFigures figures;
+    /** There if the data directory lacks events that only the tier has. */
+    private final Path needed;
+
+    private final Clock clock;
+
+    final OwnerLook look;
+    final TierWriter writer;
+    final TierRecords records;
+    final TierDeletions deletions;
+    final Tombstones tombstones;
+
+    /** The folders of the shared queues that the tier had at the start. */
+    private volatile List<String> queues = List.of();
+
+    /** The newest segment of each stream, as far as this server has stored or read it. */
+    private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
+
+    /**
+     * The facts that decide whether a segment is written again, so that an upload needn't read them.
+     *
+     * @param lost number of events that the archive had recorded as lost at the segment's end
+     * @param full true if the segment can't take more events. Its packed size doesn't tell that.
+     */
+    record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
+
+    /** A segment that is stored, but doesn't count before {@link #confirm}. */
+    static final class Unconfirmed {
+        private final StreamObjects objects;
+        private final Foot foot;
+
+        Unconfirmed(StreamObjects objects, Foot foot) {
+            this.objects = objects;
+            this.foot = foot;
+        }
+    }
+
+    /** @param data the data directory */
+    TierObjects(ObjectStore store, TierIndex index, TierOwner owner, Path data, Clock clock, TierFigures figures) {
+        this.store = store;
+        this.index = index;
+        this.owner = owner;
+        this.needed = data.resolve(Tier.NEEDED);
+        this.clock = clock;
+        this.figures = figures;
+        look = new OwnerLook(owner, clock);
+        writer = new TierWriter(store, look, data);
+        deletions = new TierDeletions(store, look, clock, figures);
+        records = new TierRecords(store, writer, deletions);
+        tombstones = new Tombstones(store, writer, deletions, clock);
+    }
+
+    // ---- owner and index
+
+    /** Lists the tier, the first time, and takes it over unless this data directory is outdated. */
+    void load() throws IOException {
+        if (index.isLoaded()) {
+            return;
+        }
+        String newest = owner.newest();
+        if (newest.isEmpty() && Files.exists(needed)) {
+            throw new IOException(
+                    "the tier is empty, but older events of this server are only there. Perhaps its disk isn't"
+                            + " mounted, or tier.url was changed. If they aren't needed any more, remove " + needed);
+        }
+        writer.begin(owner.begin(newest));
+        owner.remember();
+        Map<StreamObjects, List<Part>> parts = new HashMap<>();
+        Map<StreamObjects, Position> pruned = new HashMap<>();
+        for (ObjectStore.Stored object : owner.listForUploads().objects()) {
+            StreamObjects stream = StreamObjects.owning(object.name());
+            StreamObjects.Range range = StreamObjects.Range.of(object.name());
+            if (stream != null && range != null) {
+                parts.computeIfAbsent(stream, all -> new ArrayList<>()).add(new Part(object, range));
+            } else if (stream != null && StreamObjects.isRecord(object.name())) {
+                records.listed(stream, object);
+            } else if (stream != null) {
+                pruned.merge(stream, StreamObjects.prunedThrough(object.name()), Position::max);
+            }
+        }
+        Map<StreamObjects, Copied> copied = new HashMap<>();
+        parts.forEach((stream, all) -> {
+            SegmentChain segments =
+                    SegmentChain.of(all, owner.isAppointed()).behind(pruned.getOrDefault(stream, Position.ZERO));
+            copied.put(stream, new Copied(segments, null));
+            Set<Part> used = new HashSet<>(segments.parts());
+            for (Part one : all) {
+                if (!one.range().through().isAfter(segments.skipped())) {
+                    deletions.soon(one.object().name());
+                } else if (!used.contains(one) && segments.covers(one)) {
+                    deletions.afterReaders(one.object().name());
+                }
+            }
+        });
+        queues = parts.keySet().stream()
+                .map(StreamObjects::folder)
+                .filter(StreamObjects::isOfQueue)
+                .toList();
+        owner.outdated().forEach(deletions::soon);
+        index.loaded(copied);
+    }
+
+    /** Warns of the queues of other data directories, as after a restore. They may have streams that no other place has. */
+    void tellOfOtherQueues(StreamId own) {
+        queues.stream()
+                .filter(folder -> !folder.equals(StreamObjects.of(own).folder()))
+                .forEach(folder -> LOG.warn(
+                        "the tier has the shared queue of an earlier data directory, and deletions don't reach that; remove {} once nobody needs it",
+                        folder));
+    }
+
+    boolean isLoaded() {
+        return index.isLoaded();
+    }
+
+    void leave(StopMark mark) throws IOException {
+        owner.leave(mark);
+    }
+
+    /** Id of the last event that the tier has; {@link Position#ZERO} if there is none. */
+    Position through(StreamId stream) {
+        return index.of(stream).through();
+    }
+
+    /**
+     * Brings S up to date; true if that has moved it. If somebody has taken a segment out of the tier, those behind it don't count any more, so
+     * that everything from there on is stored again.
+     */
+    boolean moveSafeMark(StreamId stream, ArchiveReader archive) {
+        StreamObjects objects = StreamObjects.of(stream);
+        Copied copied = index.of(objects);
+        Position begin = localBegin(archive);
+        SegmentChain unbroken = copied.segments().unbroken(begin);
+        if (!unbroken.equals(copied.segments())) {
+            LOG.warn(
+                    "{}: the tier lacks a segment behind {}, what follows is copied again",
+                    stream,
+                    stream.generation().idText(unbroken.through()));
+            index.put(objects, new Copied(unbroken, unbroken.isEmpty() ? null : copied.start()));
+        }
+        return index.safe(stream, Position.max(begin, unbroken.through()));
+    }
+
+    /**
+     * Forgets the newest segments if the archive lacks their events because they can't be read. Redis may still have these events, which must
+     * be uploaded again before they are trimmed.
+     */
+    void forgetDamagedEnd(StreamId stream, ArchiveReader archive) throws IOException {
+        SegmentChain segments = index.of(stream).segments();
+        if (!segments.isEmpty() && !segments.last().range().after().isBefore(archive.readableThrough())) {
+            try {
+                Segment.open(store, segments.last().object()).checkHead();
+            } catch (SegmentCodec.Damaged e) {
+                index.put(StreamObjects.of(stream), new Copied(segments.withoutLast(), null));
+                forgetDamagedEnd(stream, archive);
+            }
+        }
+    }
+
+    /** The text of an archive's record. A simulation, which has no files, overrides this. */
+    String recordOf(ArchiveReader archive) {
+        try {
+            return archive.copy(Position.ZERO).record();
+        } catch (IOException e) {
+            throw Disk.failed("the record of a stream can't be read", e);
+        }
+    }
+
+    /** Begins the removal of a deleted stream. */
+    void bury(StreamId stream) throws IOException {
+        records.bury(stream, owner.isAppointed() ? tombstones : null);
+        index.forget(stream);
+        feet.remove(StreamObjects.of(stream));
+    }
+
+    // ---- segments
+
+    /**
+     * Stores the next segment of a stream; null if there is nothing new.
+     *
+     * @param awaited true if a client waits for it
+     */
+    @Nullable
+    Unconfirmed storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
+            throws IOException {
+        StreamObjects objects = StreamObjects.of(stream);
+        SegmentChain segments = index.of(objects).segments();
+        Position begin = localBegin(archive);
+        if (begin.isAfter(segments.through()) && !segments.isEmpty()) {
+            // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
+            index.put(objects, new Copied(segments, null));
+            return storeFrom(objects, archive, segments, Position.ZERO);
+        }
+        if (!segments.isEmpty()
+                && (stream.generation().isAdopted()
+                        || expireTogether(segments.through(), archive.readableThrough(), settings))
+                && isWrittenAgain(objects, segments.last(), archive, awaited)) {
+            Unconfirmed longer = storeFrom(
+                    objects, archive, segments, segments.last().range().after());
+            if (longer != null) {
+                return longer;
+            }
+            feet.put(objects, new Foot(segments.last(), 0, 0, true));
+        }
+        return storeFrom(objects, archive, segments, segments.through());
+    }
+
+    /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
+    private static boolean expireTogether(Position one, Position other, StreamSettings settings) {
+        long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
+        return settings.archiveMaxAgeMs() == Units.NONE || one.ms() / spanMs == other.ms() / spanMs;
+    }
+
+    private static Position localBegin(ArchiveReader archive) {
+        List<Gap> removed = archive.removed();
+        return removed.isEmpty()
+                ? Position.ZERO
+                : removed.get(removed.size() - 1).to();
+    }
+
+    /**
+     * True if the newest segment is small, or mostly a checkpoint, and the archive still has all its events. If files were lost since, the segment
+     * must stay as it is. Other losses count as well, which costs an object.
+     */
+    private boolean isWrittenAgain(StreamObjects objects, Part newest, ArchiveReader archive, boolean awaited)
+            throws IOException {
+        if (newest.range().after().isBefore(localBegin(archive))) {
+            return false;
+        }
+        long smallBytes = awaited
+                ? SMALL_AWAITED_BYTES
+                : StreamObjects.isOfQueue(objects.folder()) ? SMALL_QUEUE_BYTES : SMALL_BYTES;
+        ArchiveCount now = archive.count();
+        try {
+            Foot foot = feet.get(objects);
+            if (foot == null || !foot.part().equals(newest)) {
+                Segment segment = Segment.open(store, newest.object());
+                foot = new Foot(newest, segment.checkpointBytes(), ArchiveCopy.lost(segment.end()), false);
+            }
+            return !foot.full()
+                    && newest.object().bytes() < smallBytes + 2 * foot.checkpointBytes()
+                    && now.missing() == 0
+                    && foot.lost() == now.lost();
+        } catch (SegmentCodec.Damaged e) {
+            return newest.object().bytes() < smallBytes;
+        } catch (IOException e) {
+            // A large segment may be in cold storage, and isn't needed.
+            if (newest.object().bytes() < smallBytes) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Stores what follows {@code after}; null if that adds nothing to the segments. A simulation, which has no files, overrides this. */
+    @Nullable
+    Unconfirmed storeFrom(StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after)
+            throws IOException {
+        Path file = writer.scratch();
+        try {
+            ArchiveCopy copy = archive.copy(after);
+            SegmentPacker packer = new SegmentPacker(copy, writer.epoch());
+            try (OutputStream out = Files.newOutputStream(file)) {
+                for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
+                    out.write(piece);
+                }
+            }
+            if (!packer.through().isAfter(segments.through())) {
+                return null;
+            }
+            StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
+            ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
+            writer.admit(packer.format());
+            figures.sends(stored.bytes());
+            try {
+                writer.put(stored.name(), file);
+            } finally {
+                figures.sends(-stored.bytes());
+            }
+            long lost = ArchiveCopy.lost(copy.end());
+            return new Unconfirmed(
+                    objects, new Foot(new Part(stored, range), packer.checkpointBytes(), lost, packer.isFull()));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /** Lets segments count, if the tier is still ours. Otherwise a successor may have listed the tier before they were there. */
+    void confirm(List<Unconfirmed> stored) throws IOException {
+        if (!stored.isEmpty()) {
+            look.now();
+            stored.forEach(segment -> publish(segment.objects, segment.foot));
+        }
+    }
+
+    private void publish(StreamObjects objects, Foot foot) {
+        Copied before = index.of(objects);
+        SegmentChain segments = before.segments().with(foot.part());
+        index.put(objects, new Copied(segments, before.start()));
+        feet.put(objects, foot);
+        figures.stored(foot.part().object().bytes());
+        List<Part> old = before.segments().parts();
+        for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
+            deletions.afterReaders(replaced.object().name());
+        }
+    }
+
+    // ---- the beginning
+
+    /**
+     * True if readers need to know where the copy begins, because the local archive doesn't go back as far. Doesn't block.
+     *
+     * @param filesLeave true if they will need it as soon as there are several local files
+     */
+    boolean lacksStart(StreamId stream, ArchiveReader archive, boolean filesLeave) {
+        Copied copied = index.of(stream);
+        // The removed files of the shared queue are outdated, and nobody reads them.
+        return copied.start() == null
+                && !stream.name().isShared()
+                && !copied.segments().isEmpty()
+                && (!archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes()));
+    }
+
+    /**
+     * Reads where the copy begins, if {@link #lacksStart}.
+     *
+     * @param filesLeave true if local files leave although their events stay
+     * @param filesExpire true if retention removes local files
+     */
+    void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave, boolean filesExpire)
+            throws IOException {
+        if (lacksStart(stream, archive, filesLeave || filesExpire)) {
+            if (lacksStart(stream, archive, filesLeave) && !Files.exists(needed)) {
+                Files.writeString(needed, "Older events of this server are only in the tier (tier.url).\n");
+            }
+            SegmentChain segments = index.of(stream).segments();
+            index.put(StreamObjects.of(stream), new Copied(segments, start(segments)));
+        }
+    }
+
+    private CopiedPages.Start start(SegmentChain segments) throws IOException {
+        Position after = segments.first().range().after();
+        CopiedPages.Start start = null;
+        try {
+            Segment first = Segment.open(store, segments.first().object());
+            start = CopiedPages.start(SegmentCodec.readBlock(first.packed(0, 1)));
+        } catch (SegmentCodec.Damaged e) {
+            // Readers are told of the damage when they come to it.
+        }
+        return start == null ? new CopiedPages.Start(after, 0, after.next()) : start;
+    }
+
+    SegmentRetention newRetention() {
+        return new SegmentRetention(store, clock);
+    }
+
+    /** See {@link SegmentRetention#expired}. */
+    int expired(TierUpload.Source source, SegmentRetention retention) {
+        return retention.expired(
+                source,
+                index.of(source.id()).segments(),
+                localBegin(source.archive().get()));
+    }
+
+    /** Removes the segments that are {@link #expired}. */
+    void prune(TierUpload.Source source, SegmentRetention retention) throws IOException {
+        StreamId stream = source.id();
+        int gone = expired(source, retention);
+        while (gone == SegmentRetention.UNDECIDED) {
+            retention.readFoot(index.of(stream).segments());
+            gone = expired(source, retention);
+        }
+        if (gone > 0) {
+            StreamObjects objects = StreamObjects.of(stream);
+            SegmentChain segments = index.of(objects).segments();
+            SegmentChain left = segments.from(gone);
+            String marker = objects.pruned(left.skipped());
+            writer.putText(marker, "{}\n");
+            index.put(objects, new Copied(left, start(left)));
+            for (Part old : segments.parts().subList(0, gone)) {
+                deletions.soon(old.object().name());
+            }
+            if (stream.name().isShared()) {
+                deleteReplaced(objects, left.skipped());
+            }
+            for (ObjectStore.Stored older : store.list(objects.pruned())) {
+                if (older.name().compareTo(marker) < 0) {
+                    deletions.soon(older.name());
+                }
+            }
+        }
+    }
+
+    /** Segments that were replaced a short while ago have deleted streams too. */
+    private void deleteReplaced(StreamObjects objects, Position through) throws IOException {
+        for (ObjectStore.Stored object : store.list(objects.folder())) {
+            StreamObjects.Range range = StreamObjects.Range.of(object.name());
+            if (range != null && !range.through().isAfter(through)) {
+                deletions.soon(object.name());
+            }
+        }
+    }
+}

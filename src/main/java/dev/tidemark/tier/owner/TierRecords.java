@@ -1,0 +1,120 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The records of the streams in the tier, and the removal of deleted streams. Calls block; one thread at a time for each stream. */
+final class TierRecords {
+    private final ObjectStore store;
+    private final TierWriter writer;
+    private final TierDeletions deletions;
+
+    private final Map<StreamObjects, Newest> newest = new ConcurrentHashMap<>();
+    /** Deleted streams whose objects wait for their deletion. */
+    private final Set<StreamId> buried = ConcurrentHashMap.newKeySet();
+
+    /** @param digest digest of the content; null as long as nobody has read it */
+    private record Newest(
+            ObjectStore.Stored object, @Nullable UUID digest) {}
+
+    TierRecords(ObjectStore store, TierWriter writer, TierDeletions deletions) {
+        this.store = store;
+        this.writer = writer;
+        this.deletions = deletions;
+    }
+
+    /** Notes a record of a listing, which comes in the order of the names. */
+    void listed(StreamObjects stream, ObjectStore.Stored record) {
+        Newest older = newest.put(stream, new Newest(record, null));
+        if (older != null) {
+            deletions.soon(older.object().name());
+        }
+    }
+
+    boolean has(StreamId stream) {
+        return newest.containsKey(StreamObjects.of(stream));
+    }
+
+    /** Stores the stream's record, the content of its {@code stream.json}, unless the newest one is the same. Returns its name. */
+    String store(StreamId stream, String record) throws IOException {
+        StreamObjects objects = StreamObjects.of(stream);
+        byte[] content = record.getBytes(StandardCharsets.UTF_8);
+        UUID digest = UUID.nameUUIDFromBytes(content);
+        Newest known = newest.get(objects);
+        if (known != null && digest.equals(digestOf(known))) {
+            newest.put(objects, new Newest(known.object(), digest));
+            return known.object().name();
+        }
+        String name = objects.recordAfter(known == null ? null : known.object().name(), writer.epoch());
+        writer.admit(FormatMark.neededFor(record));
+        writer.putText(name, record);
+        newest.put(objects, new Newest(new ObjectStore.Stored(name, content.length), digest));
+        if (known != null) {
+            deletions.soon(known.object().name());
+        }
+        return name;
+    }
+
+    /** Null if somebody has taken the record away since the listing. */
+    private @Nullable UUID digestOf(Newest record) throws IOException {
+        ObjectStore.Stored object = record.object();
+        try {
+            return record.digest() != null
+                    ? record.digest()
+                    : UUID.nameUUIDFromBytes(store.get(object.name(), 0, (int) object.bytes()));
+        } catch (IOException e) {
+            if (store.list(StreamObjects.folderOf(object.name())).contains(object)) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    /**
+     * Begins the removal of a deleted stream. Its record becomes a tombstone and goes last, so a start in between leaves the stream out.
+     *
+     * @param lasting gets a tombstone that stays longer; null on a single server
+     */
+    void bury(StreamId stream, @Nullable Tombstones lasting) throws IOException {
+        if (buried.contains(stream)) {
+            return;
+        }
+        StreamObjects objects = StreamObjects.of(stream);
+        String last = has(stream) ? store(stream, RecordText.file(new StreamRecord(stream, Map.of(), 0, true))) : null;
+        if (lasting != null) {
+            lasting.add(stream);
+        }
+        if (last != null) {
+            List<String> others = store.list(objects.folder()).stream()
+                    .map(ObjectStore.Stored::name)
+                    .filter(name -> !name.equals(last))
+                    .toList();
+            buried.add(stream);
+            deletions.inOrder(others, last, () -> {
+                newest.remove(objects);
+                buried.remove(stream);
+            });
+        }
+    }
+
+    /** True if objects of a stream still wait for their deletion. */
+    boolean isBeingRemoved(StreamId stream) {
+        return buried.contains(stream);
+    }
+
+    boolean areBeingRemoved() {
+        return !buried.isEmpty();
+    }
+}

@@ -1,0 +1,496 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ProgressLog;
+import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.StopMark;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Copies the archives into the tier, behind the fold. A stream is due when much was folded since its last segment, or when something has been
+ * waiting for {@code tier.max_lag}. Uploads for age are limited, oldest first: with many slow streams the lag grows, not the bill.
+ *
+ * <p>Streams are uploaded side by side, one segment each, and one look at the owner then confirms all these segments. A stream that fails
+ * holds up no other, and is tried again later. Nothing that a failed upload left behind does harm: the next segment covers it. Calls block;
+ * one thread, which owns everything here but the figures. It lends the {@link StreamUpload} of a stream to one other thread at a time.
+ */
+public final class TierUpload {
+    private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
+    /** Bytes of local files that make a stream due at once. */
+    private static final long BYTES_DUE = 32 << 20;
+    /** Entries that make the shared queue due at once. Its streams may be waiting to become idle. */
+    private static final long ENTRIES_DUE = 1_000;
+    /** Segments of one stream before others have their turn. */
+    private static final int TURN_SEGMENTS = 8;
+
+    /** Bytes of local files from which a stream's upload counts as large. */
+    private static final long LARGE_BYTES = 1 << 20;
+
+    /** Most small segments that wait for one look at the owner. */
+    private static final int CONFIRMED_MAX = 512;
+
+    /** Records that are compared in one beat. */
+    private static final int BEAT_RECORDS = 128;
+
+    /** Failed streams after which a round gives up, because the store seems to be away. */
+    private static final int FAILURES_MAX = 16;
+
+    /** Time after {@link #finish} without uploads for age. The next owner of a shard would have to copy those streams again. */
+    private static final long FINISHED_NS = 3_000_000_000L;
+
+    private static final long RETRY_NS_MIN = 1_000_000_000L;
+    private static final long RETRY_NS_MAX = 30_000_000_000L;
+
+    private final TierObjects objects;
+    private final Supplier<Collection<Source>> sources;
+    private final Consumer<StreamId> moved;
+    private final Clock clock;
+    private final long maxLagNs;
+    private final int uploadsPerMinute;
+    private final boolean filesLeave;
+    private final Map<StreamId, StreamUpload> streams = new HashMap<>();
+
+    /** Deleted streams that have their tombstones, until {@link #remove} has told that nothing else is left. */
+    private final Set<StreamId> buried = new HashSet<>();
+
+    private final TierFigures figures;
+
+    private volatile boolean stopped;
+
+    /** The failures of streams in the present round. Any thread. */
+    private final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
+
+    private double uploadsLeft;
+    private long countedNs;
+    private long restsUntilNs;
+    private long retryAtNs;
+    private long retryNs = RETRY_NS_MIN;
+
+    /**
+     * A stream to copy.
+     *
+     * @param archive gives its local archive; fails if the stream is gone
+     * @param revision of its record, which may change without its settings
+     * @param cut segments up to here go; see {@link dev.tidemark.stream.ArchiveCut}
+     * @param awaited events up to here are uploaded at the next beat
+     */
+    public record Source(
+            StreamId id,
+            StreamSettings settings,
+            Supplier<? extends ArchiveReader> archive,
+            long revision,
+            Position cut,
+            Position awaited) {
+        public Source(
+                StreamId id,
+                StreamSettings settings,
+                Supplier<? extends ArchiveReader> archive,
+                long revision,
+                Position cut) {
+            this(id, settings, archive, revision, cut, Position.ZERO);
+        }
+
+        /** A stream that applies its limits itself. */
+        public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
+            this(id, settings, archive, revision, Position.ZERO);
+        }
+    }
+
+    /** Work on one stream that waits for the store. */
+    private interface Step {
+        void run(StreamUpload stream) throws IOException;
+    }
+
+    TierUpload(
+            TierObjects objects,
+            Supplier<Collection<Source>> sources,
+            Consumer<StreamId> moved,
+            Clock clock,
+            Tier.Pace pace,
+            TierFigures figures) {
+        this.objects = objects;
+        this.sources = sources;
+        this.moved = moved;
+        this.clock = clock;
+        this.maxLagNs = pace.maxLagMs() * 1_000_000;
+        this.uploadsPerMinute = pace.uploadsPerMinute();
+        this.filesLeave = pace.filesLeave();
+        this.figures = figures;
+        uploadsLeft = uploadsPerMinute;
+        countedNs = clock.monotonicNs();
+        retryAtNs = countedNs;
+        restsUntilNs = countedNs;
+    }
+
+    /**
+     * Looks at all streams and uploads what is due. Never fails: {@link #figures} tell of trouble.
+     *
+     * @param everything true to upload whatever the tier lacks, however little that is
+     */
+    public void beat(boolean everything) {
+        if (clock.monotonicNs() - retryAtNs >= 0) {
+            run(everything);
+        }
+    }
+
+    /** Uploads everything that the tier lacks, before the server stops. Tries again after failures, as long as some segments get through. */
+    public void finish() {
+        long before;
+        do {
+            before = figures.segments();
+            run(true);
+        } while (!stopped && !figures.isReached() && figures.segments() > before);
+        restsUntilNs = clock.monotonicNs() + FINISHED_NS;
+    }
+
+    /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
+    public void finishDeleting() throws IOException {
+        boolean more = figures.isReached();
+        while (more && !stopped && objects.records.areBeingRemoved()) {
+            more = objects.deletions.turn();
+        }
+    }
+
+    /** Uploads the folded events of some streams at once, because they can't wait. The safe marks tell how far that got. */
+    public void now(Collection<Source> urgent) throws IOException {
+        try {
+            failures.clear();
+            objects.load();
+            List<StreamUpload> behind = new ArrayList<>(look(urgent));
+            behind.removeIf(stream -> stream.behindSinceNs == 0);
+            if (!behind.isEmpty()) {
+                objects.look.now();
+                upload(behind, false, true);
+            }
+            throwIfAnyFailed();
+        } finally {
+            figures.asks(false);
+        }
+    }
+
+    /** Removes the copies of deleted streams, also of those that this server never had. Returns those of which nothing is left. */
+    public List<StreamId> remove(Collection<StreamId> deleted) throws IOException {
+        objects.load();
+        bury(deleted);
+        var unused = objects.deletions.turn();
+        List<StreamId> gone = deleted.stream()
+                .filter(stream -> !objects.records.isBeingRemoved(stream))
+                .toList();
+        gone.forEach(buried::remove);
+        return gone;
+    }
+
+    /** Uploads all entries of the shared queue, if there is one. */
+    public void copyQueue() throws IOException {
+        // Failures of other streams must not hold the queue up.
+        List<IOException> others = List.copyOf(failures);
+        failures.clear();
+        try {
+            copyQueueAlone();
+        } finally {
+            failures.addAll(others);
+        }
+    }
+
+    private void copyQueueAlone() throws IOException {
+        for (Source queue : sources.get()) {
+            Position end = queue.id().name().isShared() ? queue.archive().get().readableThrough() : Position.ZERO;
+            if (end.isAfter(objects.through(queue.id()))) {
+                objects.look.now();
+                upload(look(List.of(queue)), true, true);
+                if (!has(queue.id(), end)) {
+                    throwIfAnyFailed();
+                    throw new IOException("the shared queue can't be copied");
+                }
+            }
+        }
+    }
+
+    /** See {@link Tombstones#sweepIfDue}. */
+    public void sweepTombstones(long keptMs) throws IOException {
+        objects.tombstones.sweepIfDue(keptMs);
+    }
+
+    /** Ends uploads under way after the present segments. Any thread. */
+    public void stop() {
+        stopped = true;
+    }
+
+    /** True if the tier is known to have a stream up to a position. Any thread; doesn't block. */
+    public boolean has(StreamId stream, Position through) {
+        return objects.records.has(stream) && !through.isAfter(objects.through(stream));
+    }
+
+    /** True once this server has claimed and listed the tier. Any thread. */
+    public boolean hasClaimed() {
+        return objects.isLoaded();
+    }
+
+    /** Ends this server's time as the owner, and tells the next one that nothing is missing. */
+    public void leave(StopMark mark) throws IOException {
+        stop();
+        objects.leave(mark);
+    }
+
+    private void run(boolean everything) {
+        if (stopped) {
+            return;
+        }
+        figures.asks(true);
+        try {
+            failures.clear();
+            objects.load();
+            Collection<Source> present = sources.get();
+            boolean first = streams.isEmpty() && !present.isEmpty();
+            var unused = look(present);
+            List<StreamId> gone = gone(present);
+            List<StreamUpload> due = due(everything);
+            tellLag();
+            if (everything && !due.isEmpty()) {
+                objects.look.now();
+            }
+            objects.look.nowAndThen();
+            upload(due, everything, false);
+            bury(gone);
+            gone.forEach(buried::remove);
+            // Clients wait for the first look.
+            if (!first && !stopped) {
+                compareRecords();
+                var unusedMore = objects.deletions.turn();
+            }
+            throwIfAnyFailed();
+            figures.good();
+            retryNs = RETRY_NS_MIN;
+        } catch (IOException e) {
+            if (figures.isReached()) {
+                LOG.warn("the tier can't be written, everything is tried again: {}", e.getMessage());
+            }
+            figures.failed(String.valueOf(e.getMessage()));
+            retryAtNs = clock.monotonicNs() + retryNs;
+            retryNs = Math.min(RETRY_NS_MAX, 2 * retryNs);
+        } finally {
+            tellLag();
+            figures.asks(false);
+        }
+    }
+
+    /** Takes a step for each stream, side by side. Returns the streams whose step has ended well. */
+    private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
+        List<StreamUpload> good = new ArrayList<>();
+        SideBySide.run(some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
+        return good;
+    }
+
+    private Optional<StreamUpload> attempt(StreamUpload stream, Step step) {
+        if (stopped || failures.size() >= FAILURES_MAX) {
+            return Optional.empty();
+        }
+        try {
+            step.run(stream);
+            stream.failed = 0;
+            figures.asks(true);
+            return Optional.of(stream);
+        } catch (IOException e) {
+            stream.failed++;
+            failures.add(e);
+        } catch (RuntimeException e) {
+            // The stream was just deleted, or its files can't be read: the fold tells of that.
+            Level level =
+                    stream.known && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
+            LOG.atLevel(level).log("{} can't be copied to the tier now: {}", stream.id(), e.getMessage());
+        }
+        return Optional.empty();
+    }
+
+    private void throwIfAnyFailed() throws IOException {
+        if (!failures.isEmpty()) {
+            throw failures.element();
+        }
+    }
+
+    // ---- what is due
+
+    /** Finds out what the tier lacks of some streams. Most of them need no request for that. */
+    private List<StreamUpload> look(Collection<Source> some) throws IOException {
+        List<StreamUpload> all = new ArrayList<>();
+        List<StreamUpload> unsettled = new ArrayList<>();
+        for (Source source : some) {
+            StreamUpload stream =
+                    streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave));
+            stream.source = source;
+            all.add(stream);
+            if (stream.isSettled()) {
+                compare(stream);
+            } else {
+                unsettled.add(stream);
+            }
+        }
+        if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
+            objects.look.now();
+        }
+        unsettled.sort(Comparator.comparingInt(stream -> stream.failed));
+        ProgressLog progress = new ProgressLog(clock, LOG::info);
+        AtomicInteger done = new AtomicInteger();
+        var unused = each(unsettled, stream -> {
+            stream.settle();
+            int count = done.incrementAndGet();
+            progress.moved(() -> count + " of " + unsettled.size() + " streams are compared with the tier");
+        });
+        unsettled.stream().filter(stream -> stream.known).forEach(this::compare);
+        return all;
+    }
+
+    /** Tells readers and trims how far the copy is. */
+    private void compare(StreamUpload stream) {
+        if (stream.compare(clock.monotonicNs())) {
+            moved.accept(stream.id());
+        }
+    }
+
+    private void compareRecords() throws IOException {
+        List<StreamUpload> some = streams.values().stream()
+                .filter(stream -> stream.uncompared)
+                .limit(BEAT_RECORDS)
+                .toList();
+        var unused = each(some, StreamUpload::storeRecord);
+    }
+
+    /** The streams to upload now, in the order in which they began to wait. */
+    private List<StreamUpload> due(boolean everything) {
+        long now = clock.monotonicNs();
+        uploadsLeft = Math.min(uploadsPerMinute, uploadsLeft + (now - countedNs) / 60e9 * uploadsPerMinute);
+        countedNs = now;
+        List<StreamUpload> waiting = new ArrayList<>(streams.values());
+        waiting.removeIf(stream -> stream.behindSinceNs == 0);
+        waiting.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
+                .thenComparingLong(stream -> stream.behindSinceNs - now));
+        boolean limited = false;
+        List<StreamUpload> due = new ArrayList<>();
+        for (StreamUpload stream : waiting) {
+            if (everything
+                    || stream.goesOn
+                    || stream.newBytes() >= BYTES_DUE
+                    || stream.newEntries() >= ENTRIES_DUE
+                    || stream.source.awaited.isAfter(objects.through(stream.id()))) {
+                due.add(stream);
+            } else if (now - stream.behindSinceNs >= maxLagNs && now - restsUntilNs >= 0) {
+                limited = uploadsLeft < 1;
+                if (!limited) {
+                    uploadsLeft--;
+                    due.add(stream);
+                }
+            }
+        }
+        figures.limited(limited);
+        return due;
+    }
+
+    private void tellLag() {
+        long now = clock.monotonicNs();
+        LongSummaryStatistics lags = streams.values().stream()
+                .filter(stream -> stream.behindSinceNs != 0)
+                .mapToLong(stream -> now - stream.behindSinceNs)
+                .summaryStatistics();
+        figures.behind((int) lags.getCount(), now - Math.max(0, lags.getMax()));
+    }
+
+    // ---- uploads
+
+    /** Gives each stream a turn. Small streams go first, so that their safe marks don't wait for large uploads. */
+    private void upload(List<StreamUpload> due, boolean everything, boolean awaited) throws IOException {
+        Map<Boolean, List<StreamUpload>> bySize =
+                due.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
+        ProgressLog progress = new ProgressLog(clock, LOG::info);
+        int done = 0;
+        for (boolean large : List.of(false, true)) {
+            List<StreamUpload> all = bySize.getOrDefault(large, List.of());
+            int atOnce = large ? SideBySide.LARGE_THREADS : CONFIRMED_MAX;
+            for (int from = 0; from < all.size(); from += atOnce) {
+                List<StreamUpload> left = all.subList(from, Math.min(all.size(), from + atOnce));
+                int size = left.size();
+                for (int turn = 0; !left.isEmpty() && (everything || turn < TURN_SEGMENTS); turn++) {
+                    left = storeOneEach(left, turn == 0, awaited);
+                    int count = done + size - left.size();
+                    progress.moved(() -> count + " of " + due.size() + " streams are copied to the tier");
+                }
+                done += size;
+            }
+        }
+    }
+
+    /** Stores and confirms the next segment of each stream. Returns the streams whose turns go on. */
+    private List<StreamUpload> storeOneEach(List<StreamUpload> some, boolean turnBegins, boolean awaited)
+            throws IOException {
+        long beganNs = clock.monotonicNs();
+        List<StreamUpload> good = each(some, stream -> stream.storeSegment(turnBegins, awaited));
+        objects.confirm(good.stream()
+                .map(stream -> stream.stored)
+                .filter(Objects::nonNull)
+                .toList());
+        var unused = each(good.stream().filter(stream -> !stream.isSettled()).toList(), StreamUpload::settle);
+        for (StreamUpload stream : good) {
+            stream.confirmed(beganNs);
+            compare(stream);
+        }
+        return good.stream().filter(stream -> stream.goesOn).toList();
+    }
+
+    // ---- deleted streams
+
+    /** The streams that were deleted since this server has started. The copies of all others stay: their files may just be missing. */
+    private List<StreamId> gone(Collection<Source> present) {
+        Set<StreamId> gone = new HashSet<>(streams.keySet());
+        present.forEach(source -> gone.remove(source.id()));
+        streams.values().removeIf(stream -> gone.contains(stream.id()) && !stream.known);
+        gone.retainAll(streams.keySet());
+        gone.forEach(id -> Objects.requireNonNull(streams.get(id)).behindSinceNs = 0);
+        return List.copyOf(gone);
+    }
+
+    /** Stores the tombstones of deleted streams, after the shared queue, whose older entries may have them. Later beats delete their objects. */
+    public void bury(Collection<StreamId> deleted) throws IOException {
+        List<StreamId> fresh = deleted.stream()
+                .filter(stream -> !objects.records.isBeingRemoved(stream) && !buried.contains(stream))
+                .toList();
+        if (!fresh.isEmpty()) {
+            objects.load();
+            copyQueue();
+            objects.look.now();
+            SideBySide.run(
+                    fresh,
+                    stream -> {
+                        objects.bury(stream);
+                        return stream;
+                    },
+                    stream -> {
+                        streams.remove(stream);
+                        buried.add(stream);
+                    });
+        }
+    }
+}

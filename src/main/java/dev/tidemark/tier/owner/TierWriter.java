@@ -1,0 +1,69 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Stores the objects of the tier's owner, by way of files in the data directory. Calls block; any thread, after {@link #begin}. */
+final class TierWriter {
+    private static final String SCRATCH = "upload-";
+
+    private final ObjectStore store;
+    private final OwnerLook look;
+    private final Path data;
+    private final AtomicLong files = new AtomicLong();
+    private volatile long epoch;
+    /** The newest format that the store is known to be marked with; guarded by this. */
+    private int admitted = 1;
+
+    TierWriter(ObjectStore store, OwnerLook look, Path data) {
+        this.store = store;
+        this.look = look;
+        this.data = data;
+    }
+
+    /** Notes the owner's epoch, and removes the files that a killed process has left. */
+    void begin(long ownersEpoch) throws IOException {
+        epoch = ownersEpoch;
+        synchronized (this) {
+            admitted = 1;
+        }
+        for (Path file : Disk.entries(data)) {
+            if (String.valueOf(file.getFileName()).matches(SCRATCH + "\\d+\\.part")) {
+                Files.deleteIfExists(file);
+            }
+        }
+    }
+
+    long epoch() {
+        return epoch;
+    }
+
+    /** A name for a file, which the caller must remove. */
+    Path scratch() {
+        return data.resolve(SCRATCH + files.incrementAndGet() + ".part");
+    }
+
+    /** Marks the store for an object in that format, unless it has the mark. */
+    synchronized void admit(int format) throws IOException {
+        if (format > admitted) {
+            look.unlessRecent();
+            FormatMark.admit(store, format, scratch());
+            admitted = format;
+        }
+    }
+
+    void put(String name, Path content) throws IOException {
+        look.unlessRecent();
+        store.put(name, content);
+    }
+
+    void putText(String name, String text) throws IOException {
+        look.unlessRecent();
+        store.putText(name, text, scratch());
+    }
+}

@@ -1,0 +1,317 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.StreamCheck;
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.owner.TierIndex.Copied;
+import dev.tidemark.tier.segment.SegmentBlocks;
+import dev.tidemark.tier.segment.SegmentCache;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One stream's archive together with its copy in the tier. The local files give what they have. Events from before the oldest local file come
+ * from the tier, if that has them. So readers don't notice that a file leaves the disk, also not while they read it. While nobody knows what
+ * the tier has, reads of such events fail, and no part is said to be removed: an error is not data.
+ */
+final class TieredArchive implements ArchiveReader {
+    private final ArchiveReader local;
+    private final TierIndex index;
+    private final StreamObjects stream;
+    private final SegmentCache cache;
+    private final Generation generation;
+    private final int stripe;
+    private final Supplier<Position> shownMax;
+
+    /**
+     * @param stripe stripe of all events; -1 if the stream has several
+     * @param shownMax gives the highest watermark that clients may see
+     */
+    TieredArchive(
+            ArchiveReader local,
+            TierIndex index,
+            StreamObjects stream,
+            SegmentCache cache,
+            Generation generation,
+            int stripe,
+            Supplier<Position> shownMax) {
+        this.local = local;
+        this.index = index;
+        this.stream = stream;
+        this.cache = cache;
+        this.generation = generation;
+        this.stripe = stripe;
+        this.shownMax = shownMax;
+    }
+
+    /** Everything up to here is gone from the local disk; {@link Position#ZERO} if nothing is. */
+    private Position localBegin() {
+        List<Gap> removed = local.removed();
+        return removed.isEmpty()
+                ? Position.ZERO
+                : removed.get(removed.size() - 1).to();
+    }
+
+    /** True if something is gone from the local disk, and nobody knows yet whether the tier has it. */
+    private boolean isUnknown(Position localBegin) {
+        return !localBegin.equals(Position.ZERO)
+                && (!index.isLoaded() || (index.of(stream).start() == null && continues(index.of(stream), localBegin)));
+    }
+
+    /** True if the copy has events from before the local files, and reaches up to them. */
+    private static boolean continues(Copied copied, Position localBegin) {
+        return !copied.segments().isEmpty()
+                && copied.segments().first().range().after().isBefore(localBegin)
+                && !copied.through().isBefore(localBegin);
+    }
+
+    /** The beginning of the copy, if events from before the local files are read there; else null. */
+    private CopiedPages.@Nullable Start start(Position localBegin) {
+        Copied copied = index.of(stream);
+        return continues(copied, localBegin) ? copied.start() : null;
+    }
+
+    // ---- figures
+
+    @Override
+    public Position watermark() {
+        return local.watermark();
+    }
+
+    @Override
+    public Position shownWatermark() {
+        return Position.min(watermark(), shownMax.get());
+    }
+
+    @Override
+    public Position readableThrough() {
+        return local.readableThrough();
+    }
+
+    @Override
+    public long lastOrdinal(int ofStripe) {
+        return local.lastOrdinal(ofStripe);
+    }
+
+    @Override
+    public Position earliest() {
+        Position begin = localBegin();
+        CopiedPages.Start start = start(begin);
+        return isUnknown(begin) ? Position.ZERO : start == null ? local.earliest() : start.earliest();
+    }
+
+    @Override
+    public long events() {
+        Position begin = localBegin();
+        CopiedPages.Start start = start(begin);
+        if (start == null && !isUnknown(begin)) {
+            return local.events();
+        }
+        long before = start == null ? 0 : start.eventsBefore();
+        ArchiveCount count = local.count();
+        long all = count.stripes().values().stream()
+                .mapToLong(TieredArchive::archived)
+                .sum();
+        return Math.max(0, all - before - count.missing());
+    }
+
+    private static long archived(StripeCount count) {
+        return count.uncounted() + count.events();
+    }
+
+    @Override
+    public List<Gap> removed() {
+        Position begin = localBegin();
+        CopiedPages.Start start = start(begin);
+        if (isUnknown(begin)) {
+            return List.of();
+        }
+        if (start == null) {
+            return local.removed();
+        }
+        return start.after().equals(Position.ZERO)
+                ? List.of()
+                : List.of(new Gap(Position.ZERO, start.after(), Gap.Reason.EXPIRED));
+    }
+
+    @Override
+    public long newestFileBytes() {
+        return local.newestFileBytes();
+    }
+
+    @Override
+    public long bytes() {
+        return local.bytes();
+    }
+
+    @Override
+    public ArchiveCount count() {
+        return local.count();
+    }
+
+    @Override
+    public void open() {
+        local.open();
+    }
+
+    // ---- reads
+
+    /** The copy, for a read of events up to {@code localBegin}; null if the local archive has to answer. */
+    private @Nullable CopiedPages copied(Position localBegin) {
+        if (isUnknown(localBegin)) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.IO, "older events may be in the tier, which wasn't reached yet");
+        }
+        Copied copied = index.of(stream);
+        return continues(copied, localBegin)
+                ? new CopiedPages(new SegmentBlocks(copied.segments(), cache), generation, stripe, copied.through())
+                : null;
+    }
+
+    @Override
+    public boolean isFar(Position after) {
+        return after.isBefore(localBegin());
+    }
+
+    @Override
+    public boolean isFar(Position before, Position from) {
+        Position begin = localBegin();
+        // A page that finds a local event ends with the local files.
+        return !begin.equals(Position.ZERO)
+                && !from.isAfter(begin)
+                && (local.events() == 0 || !before.isAfter(local.earliest()));
+    }
+
+    /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again.
+     * The same holds if retention has removed a segment under the read. */
+    private ArchivePage read(Function<Position, ArchivePage> from) {
+        local.open();
+        while (true) {
+            Position begin = localBegin();
+            Position pruned = index.of(stream).segments().skipped();
+            try {
+                ArchivePage page = from.apply(begin);
+                if (begin.equals(localBegin())) {
+                    return page;
+                }
+            } catch (ArchiveException e) {
+                if (pruned.equals(index.of(stream).segments().skipped())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    @Override
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
+        return read(after, through, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return read(begin -> forward(begin, after, through, eventsMax, bytesMax, sieve));
+    }
+
+    private ArchivePage forward(
+            Position begin, Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        CopiedPages copied = after.isBefore(begin) ? copied(begin) : null;
+        if (copied == null) {
+            return local.read(after, through, eventsMax, bytesMax, sieve);
+        }
+        ArchivePage page = copied.read(after, Position.min(through, begin), eventsMax, bytesMax, sieve);
+        boolean goesOn = Position.min(through, readableThrough()).isAfter(begin);
+        if (page.more() || !goesOn) {
+            return page;
+        }
+        return page.events().count() == 0 && page.gaps().isEmpty()
+                ? local.read(begin, through, eventsMax, bytesMax, sieve)
+                : new ArchivePage(page.events(), page.gaps(), true);
+    }
+
+    @Override
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        return readReverse(before, from, eventsMax, bytesMax, null);
+    }
+
+    @Override
+    public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        return read(begin -> reverse(begin, before, from, eventsMax, bytesMax, sieve));
+    }
+
+    private ArchivePage reverse(
+            Position begin, Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        if (begin.equals(Position.ZERO) || from.isAfter(begin)) {
+            return local.readReverse(before, from, eventsMax, bytesMax, sieve);
+        }
+        ArchivePage newer = before.isAfter(begin.next())
+                ? local.readReverse(before, begin.next(), eventsMax, bytesMax, sieve)
+                : new ArchivePage(noEvents(), List.of(), false);
+        if (newer.more()) {
+            return newer;
+        }
+        if (newer.events().count() > 0) {
+            return new ArchivePage(newer.events(), newer.gaps(), hasOlder(begin, from));
+        }
+        CopiedPages copied = copied(begin);
+        if (copied == null) {
+            return local.readReverse(before, from, eventsMax, bytesMax, sieve);
+        }
+        ArchivePage older = copied.readReverse(Position.min(before, begin.next()), from, eventsMax, bytesMax, sieve);
+        List<Gap> gaps = new ArrayList<>(older.gaps());
+        gaps.addAll(newer.gaps());
+        return new ArchivePage(older.events(), gaps, older.more());
+    }
+
+    private boolean hasOlder(Position localBegin, Position from) {
+        CopiedPages.Start start = start(localBegin);
+        return isUnknown(localBegin) || (start != null && !from.isAfter(localBegin));
+    }
+
+    private Chunk noEvents() {
+        return new ChunkBuilder(generation, stripe).view();
+    }
+
+    @Override
+    public StreamCheck check() {
+        return local.check();
+    }
+
+    @Override
+    public ArchiveCopy copy(Position after) {
+        return local.copy(after);
+    }
+
+    @Override
+    public @Nullable Supplier<byte[]> copiedSegment(Position after) {
+        ObjectStore.Stored segment = segmentAfter(after);
+        return segment == null ? null : cache.pieces(segment);
+    }
+
+    @Override
+    public @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
+        ObjectStore.Stored segment = segmentAfter(after);
+        return segment == null ? null : new PlainSegment(cache, segment);
+    }
+
+    private ObjectStore.@Nullable Stored segmentAfter(Position after) {
+        Position begin = localBegin();
+        CopiedPages known = after.isBefore(begin) ? copied(begin) : null;
+        return known == null ? null : index.of(stream).segments().after(after).object();
+    }
+}

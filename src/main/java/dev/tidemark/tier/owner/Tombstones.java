@@ -1,0 +1,90 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.StreamObjects;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The objects by which a shard's deletions outlast a Redis that comes back older:
+ *
+ * <pre>
+ * deleted/&lt;stream&gt;/&lt;generation&gt;/tombstone-&lt;time of the deletion, Unix ms&gt;
+ * </pre>
+ *
+ * A start asks for single streams, so their number slows no start down. Calls block; one thread, but for {@link #add}.
+ */
+public final class Tombstones {
+    public static final String ROOT = "deleted/";
+    private static final String NAME = "tombstone";
+    private static final Pattern TIMED = Pattern.compile(".*/" + NAME + "-(\\d{1,18})");
+    /** Longest time before an owner's first sweep. A shard may move more often than sweeps are due. */
+    private static final long FIRST_SWEEP_MS = 600_000;
+
+    private final ObjectStore store;
+    private final TierWriter writer;
+    private final TierDeletions deletions;
+    private final Clock clock;
+
+    /** Time of the last sweep, or of the start. */
+    private long sweptNs;
+
+    private boolean hasSwept;
+
+    Tombstones(ObjectStore store, TierWriter writer, TierDeletions deletions, Clock clock) {
+        this.store = store;
+        this.writer = writer;
+        this.deletions = deletions;
+        this.clock = clock;
+        sweptNs = clock.monotonicNs();
+    }
+
+    static String folderOf(StreamId stream) {
+        return ROOT + StreamObjects.of(stream).folder().substring(StreamObjects.ROOT.length());
+    }
+
+    static boolean has(ObjectStore store, StreamId stream) throws IOException {
+        return !store.list(folderOf(stream)).isEmpty();
+    }
+
+    void add(StreamId stream) throws IOException {
+        add(folderOf(stream));
+    }
+
+    private void add(String folder) throws IOException {
+        writer.putText(folder + NAME + "-" + clock.wallMs(), "{}\n");
+    }
+
+    /** Has old tombstones deleted, four times in the time for which they are kept. Those of older releases have no time, and get the present one. */
+    void sweepIfDue(long keptMs) throws IOException {
+        long pauseMs = hasSwept ? keptMs / 4 : Math.min(keptMs / 4, FIRST_SWEEP_MS);
+        if ((clock.monotonicNs() - sweptNs) / 1_000_000 < pauseMs
+                || !clock.trouble().isEmpty()) {
+            return;
+        }
+        sweptNs = clock.monotonicNs();
+        hasSwept = true;
+        List<String> untimed = new ArrayList<>();
+        for (ObjectStore.Stored object : store.list(ROOT)) {
+            Matcher timed = TIMED.matcher(object.name());
+            if (timed.matches() && clock.wallMs() - Long.parseLong(timed.group(1)) >= keptMs) {
+                deletions.soon(object.name());
+            } else if (object.name().endsWith("/" + NAME)) {
+                untimed.add(object.name());
+            }
+        }
+        SideBySide.run(
+                untimed,
+                name -> {
+                    add(StreamObjects.folderOf(name));
+                    return name;
+                },
+                deletions::soon);
+    }
+}

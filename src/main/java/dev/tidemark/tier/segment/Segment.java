@@ -1,0 +1,176 @@
+package dev.tidemark.tier.segment;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.segment.SegmentCodec.Block;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+
+/** A segment in a store. Everything that is read is checked. Calls block; one thread at a time. */
+public final class Segment {
+    /** Bytes at the end that are read first: nearly always the whole foot. */
+    private static final int FOOT_GUESS = 64 << 10;
+
+    /** Size up to which neighbouring blocks are fetched with one request, packed. */
+    private static final int FETCHED_BYTES = 2 << 20;
+
+    private static final byte[] NOTHING = {};
+
+    private final ObjectStore store;
+    private final String name;
+    private final SegmentCodec.Foot foot;
+    /** The place where the foot begins. */
+    private final long blocksEnd;
+
+    /** The whole object, if the first request has brought it; otherwise empty. */
+    private final byte[] whole;
+
+    private Segment(ObjectStore store, String name, SegmentCodec.Foot foot, long blocksEnd, byte[] whole) {
+        this.whole = whole;
+        this.store = store;
+        this.name = name;
+        this.foot = foot;
+        this.blocksEnd = blocksEnd;
+    }
+
+    /** @throws IOException if the segment can't be read, is damaged or was cut short */
+    public static Segment open(ObjectStore store, ObjectStore.Stored object) throws IOException {
+        long size = object.bytes();
+        if (size < SegmentCodec.HEAD_BYTES + SegmentCodec.TAIL_BYTES) {
+            throw new SegmentCodec.Damaged("it has only " + size + " bytes");
+        }
+        int guess = (int) Math.min(FOOT_GUESS, size);
+        byte[] tail = store.get(object.name(), size - guess, guess);
+        long footBytes = SegmentCodec.footBytes(tail);
+        if (footBytes > size - SegmentCodec.HEAD_BYTES) {
+            throw new SegmentCodec.Damaged("its foot is damaged");
+        }
+        byte[] foot = footBytes > guess
+                ? store.get(object.name(), size - footBytes, (int) footBytes)
+                : Arrays.copyOfRange(tail, (int) (guess - footBytes), guess);
+        return new Segment(
+                store, object.name(), SegmentCodec.readFoot(foot), size - footBytes, guess == size ? tail : NOTHING);
+    }
+
+    /** The same segment with nothing but its foot in memory. */
+    Segment footOnly() {
+        return new Segment(store, name, foot, blocksEnd, NOTHING);
+    }
+
+    private byte[] bytes(long from, int length) throws IOException {
+        return from >= 0 && from + length <= whole.length
+                ? Arrays.copyOfRange(whole, (int) from, (int) from + length)
+                : store.get(name, from, length);
+    }
+
+    /** Id of the last event. */
+    public Position through() {
+        return foot.through();
+    }
+
+    /** The archive's totals at the end of the segment, as {@link ArchiveCopy#end} tells them. */
+    public String end() {
+        return foot.end();
+    }
+
+    /** Number of blocks. */
+    public int blocks() {
+        return foot.blocks().size();
+    }
+
+    /** Key of the last excerpt of a block. */
+    Position last(int block) {
+        return foot.blocks().get(block).last();
+    }
+
+    /** The place where a block begins, and so the end of the one before. */
+    long at(int block) {
+        return block < blocks() ? foot.blocks().get(block).at() : blocksEnd;
+    }
+
+    /** Reads some blocks, as they are packed. */
+    public byte[] packed(int from, int to) throws IOException {
+        long length = at(to) - at(from);
+        if (length <= 0 || length > Integer.MAX_VALUE) {
+            throw new SegmentCodec.Damaged("its blocks aren't where its foot says");
+        }
+        return bytes(at(from), (int) length);
+    }
+
+    public String name() {
+        return name;
+    }
+
+    /** Takes excerpts. */
+    public interface Taker {
+        void take(byte[] excerpts);
+
+        /** Hears of a damaged block. The next ones follow, unless this throws. */
+        default void damaged(IOException why) throws IOException {
+            throw why;
+        }
+    }
+
+    /** The last block from which on an archive can be made that has all events from a position on. */
+    public int lastStart(Position needed) throws IOException {
+        int block = 0;
+        while (block + 1 < blocks() && last(block).isBefore(needed)) {
+            block++;
+        }
+        while (block > 0 && !mayBeginWith(block)) {
+            block--;
+        }
+        return block;
+    }
+
+    /** Size of the checkpoint of producers at the end, packed; 0 if there is none. That block has no event. */
+    public long checkpointBytes() {
+        int end = blocks() - 1;
+        return end > 0 && last(end).equals(last(end - 1)) ? at(end + 1) - at(end) : 0;
+    }
+
+    private boolean mayBeginWith(int block) throws IOException {
+        try {
+            return ArchiveRebuild.mayBeginWith(SegmentCodec.readBlock(packed(block, block + 1)));
+        } catch (SegmentCodec.Damaged e) {
+            return false;
+        }
+    }
+
+    public void checkHead() throws IOException {
+        SegmentCodec.checkHead(bytes(0, SegmentCodec.HEAD_BYTES));
+    }
+
+    /** Reads the segment from a block on. */
+    public void each(int from, Taker taker) throws IOException {
+        checkHead();
+        List<Block> blocks = foot.blocks();
+        long at = from == 0 ? SegmentCodec.HEAD_BYTES : at(from);
+        byte[] fetched = NOTHING;
+        long fetchedAt = at;
+        for (int i = from; i < blocks.size(); i++) {
+            long end = at(i + 1);
+            if (blocks.get(i).at() != at || end <= at || end > blocksEnd) {
+                throw new SegmentCodec.Damaged("its blocks aren't where its foot says");
+            }
+            if (end > fetchedAt + fetched.length) {
+                fetchedAt = at;
+                fetched = bytes(at, (int) (Math.max(end, Math.min(blocksEnd, at + FETCHED_BYTES)) - at));
+            }
+            byte[] excerpts = null;
+            try {
+                excerpts = SegmentCodec.readBlock(
+                        Arrays.copyOfRange(fetched, (int) (at - fetchedAt), (int) (end - fetchedAt)));
+            } catch (SegmentCodec.Damaged e) {
+                taker.damaged(e);
+            }
+            if (excerpts != null) {
+                taker.take(excerpts);
+            }
+            at = end;
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.tidemark.tier.segment;
+
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.CopiedBlocks;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.ObjectStore;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** The blocks of all segments of a stream. A segment whose foot is damaged counts as one damaged block. Blocks; one thread. */
+public final class SegmentBlocks implements CopiedBlocks {
+    private final SegmentChain segments;
+    private final SegmentCache cache;
+
+    public SegmentBlocks(SegmentChain segments, SegmentCache cache) {
+        this.segments = segments;
+        this.cache = cache;
+    }
+
+    /** The segment of that number; null if it is damaged. */
+    private @Nullable Segment segment(int number) {
+        ObjectStore.Stored object = segments.parts().get(number).object();
+        try {
+            return cache.segment(object);
+        } catch (SegmentCodec.Damaged e) {
+            return null;
+        } catch (IOException e) {
+            throw away(e);
+        }
+    }
+
+    public static ArchiveException away(IOException e) {
+        return new ArchiveException(
+                ArchiveException.Kind.IO, "older events are in the tier, which can't be read: " + e.getMessage(), e);
+    }
+
+    private int blocks(int segment) {
+        Segment opened = segment(segment);
+        return opened == null ? 1 : Math.max(1, opened.blocks());
+    }
+
+    @Override
+    public @Nullable Place placeAfter(Position position) {
+        int low = 0;
+        int high = segments.parts().size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (segments.parts().get(middle).range().through().isAfter(position)) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        if (low == segments.parts().size()) {
+            return null;
+        }
+        Segment segment = segment(low);
+        int block = 0;
+        while (segment != null
+                && block + 1 < segment.blocks()
+                && !segment.last(block).isAfter(position)) {
+            block++;
+        }
+        return new Place(low, block);
+    }
+
+    @Override
+    public @Nullable Place next(Place place) {
+        if (place.block() + 1 < blocks(place.segment())) {
+            return new Place(place.segment(), place.block() + 1);
+        }
+        return place.segment() + 1 < segments.parts().size() ? new Place(place.segment() + 1, 0) : null;
+    }
+
+    @Override
+    public @Nullable Place previous(Place place) {
+        if (place.block() > 0) {
+            return new Place(place.segment(), place.block() - 1);
+        }
+        return place.segment() > 0 ? new Place(place.segment() - 1, blocks(place.segment() - 1) - 1) : null;
+    }
+
+    @Override
+    public byte @Nullable [] read(Place place) {
+        Segment segment = segment(place.segment());
+        try {
+            return segment == null ? null : cache.block(segment, place.block());
+        } catch (SegmentCodec.Damaged e) {
+            return null;
+        } catch (IOException e) {
+            throw away(e);
+        }
+    }
+}

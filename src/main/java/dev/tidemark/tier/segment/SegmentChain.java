@@ -1,0 +1,173 @@
+package dev.tidemark.tier.segment;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.StreamObjects.Range;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.PriorityQueue;
+
+/**
+ * The segments of a stream that count, in rising order. Segments may overlap: a longer one takes the place of a shorter one, and an older
+ * server may have stored some more after another one had taken over. The highest epoch counts from its first segment on, and within an epoch
+ * the longest segment. Where nothing follows directly, events are missing between two parts. Immutable.
+ *
+ * @param skipped end of the parts that were left out at the beginning; {@link Position#ZERO} if none were
+ */
+public record SegmentChain(List<Part> parts, Position skipped) {
+    public static final SegmentChain EMPTY = new SegmentChain(List.of(), Position.ZERO);
+
+    public SegmentChain {
+        parts = List.copyOf(parts);
+    }
+
+    /** A segment and the range in its name. */
+    public record Part(ObjectStore.Stored object, Range range) {}
+
+    /**
+     * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have nothing, because an owner may
+     *     have trimmed by that segment before a shorter one arrived. Single servers may have different events, which must not be mixed.
+     */
+    public static SegmentChain of(Collection<Part> all, boolean sameLiveLog) {
+        if (all.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
+            return ofNewestOwner(all);
+        }
+        Deque<Part> left = new ArrayDeque<>(all.stream()
+                .sorted(Comparator.comparing(part -> part.range.after()))
+                .toList());
+        // Those that begin at or below the end of the chain, the best one first.
+        PriorityQueue<Part> here = new PriorityQueue<>(Comparator.comparing((Part part) -> -part.range.epoch())
+                .thenComparing(part -> part.range.through(), Comparator.reverseOrder()));
+        List<Part> chain = new ArrayList<>();
+        Position at = Position.ZERO;
+        long epoch = 0;
+        while (!left.isEmpty() || !here.isEmpty()) {
+            if (here.isEmpty()) {
+                at = Position.max(at, left.element().range.after());
+            }
+            while (!left.isEmpty() && !left.element().range.after().isAfter(at)) {
+                here.add(left.remove());
+            }
+            Part next = here.remove();
+            if ((sameLiveLog || next.range.epoch() >= epoch)
+                    && next.range.through().isAfter(at)) {
+                chain.add(next);
+                at = next.range.through();
+                epoch = next.range.epoch();
+            }
+        }
+        return new SegmentChain(chain, Position.ZERO);
+    }
+
+    /** Each owner of a shared queue writes other entries. So only the segments count from which the newest owner went on. */
+    private static SegmentChain ofNewestOwner(Collection<Part> all) {
+        Comparator<Part> byEpoch = Comparator.comparing(part -> part.range.epoch());
+        Comparator<Part> byEnd = Comparator.comparing(part -> part.range.through());
+        Part newest = Collections.max(all, byEpoch.thenComparing(byEnd));
+        Deque<Part> chain = new ArrayDeque<>(List.of(newest));
+        for (Part part :
+                all.stream().sorted(byEnd.thenComparing(byEpoch).reversed()).toList()) {
+            Range next = chain.getFirst().range;
+            if (!part.range.through().isAfter(next.after()) && part.range.epoch() <= next.epoch()) {
+                chain.addFirst(part);
+            }
+        }
+        return new SegmentChain(List.copyOf(chain), Position.ZERO);
+    }
+
+    public boolean isEmpty() {
+        return parts.isEmpty();
+    }
+
+    public Part first() {
+        return parts.get(0);
+    }
+
+    public Part last() {
+        return parts.get(parts.size() - 1);
+    }
+
+    /**
+     * The chain up to the first place behind a position where a segment is missing.
+     *
+     * @param from nobody needs what lies before it
+     */
+    public SegmentChain unbroken(Position from) {
+        Position at = Position.max(from, skipped);
+        int whole = 0;
+        while (whole < parts.size() && !parts.get(whole).range.after().isAfter(at)) {
+            at = Position.max(at, parts.get(whole).range.through());
+            whole++;
+        }
+        return whole == parts.size() ? this : new SegmentChain(parts.subList(0, whole), skipped);
+    }
+
+    /** Id of the last event; {@link Position#ZERO} if there is none. */
+    public Position through() {
+        return isEmpty() ? Position.ZERO : last().range.through();
+    }
+
+    /** The part with the next event above a position, which must lie below {@link #through}. */
+    public Part after(Position position) {
+        return parts.stream()
+                .filter(part -> part.range.through().isAfter(position))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** True if the chain has everything that a part has. */
+    public boolean covers(Part part) {
+        return !isEmpty()
+                && !part.range.after().isBefore(first().range.after())
+                && !part.range.through().isAfter(through());
+    }
+
+    public long bytes() {
+        return parts.stream().mapToLong(part -> part.object.bytes()).sum();
+    }
+
+    /** The same chain, after retention has removed everything up to a position. */
+    public SegmentChain behind(Position pruned) {
+        return new SegmentChain(
+                parts.stream()
+                        .filter(part -> part.range.through().isAfter(pruned))
+                        .toList(),
+                Position.max(skipped, pruned));
+    }
+
+    public SegmentChain withoutLast() {
+        return new SegmentChain(parts.subList(0, parts.size() - 1), skipped);
+    }
+
+    /** The chain without its first parts. */
+    public SegmentChain from(int part) {
+        return part == 0
+                ? this
+                : new SegmentChain(
+                        parts.subList(part, parts.size()),
+                        parts.get(part - 1).range.through());
+    }
+
+    /** The last segment, and those before it with events from a position on. */
+    public SegmentChain newest(Position needed) {
+        int from = Math.max(0, parts.size() - 1);
+        while (from > 0 && !parts.get(from).range.after().isBefore(needed)) {
+            from--;
+        }
+        return from(from);
+    }
+
+    /** The chain with another segment, which may take the place of the last one. */
+    public SegmentChain with(Part part) {
+        List<Part> next = new ArrayList<>(parts);
+        next.removeIf(old -> !old.range.after().isBefore(part.range.after()));
+        next.add(part);
+        return new SegmentChain(next, skipped);
+    }
+}

@@ -1,0 +1,199 @@
+package dev.tidemark.archive.data;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Deletion, expiry and retention work on a full disk, and appends then resume by themselves. */
+@Tag("failure-7")
+class FullDiskIT {
+    private static final int DISK_MIB = Integer.getInteger("tidemark.disk", 150);
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
+    /** Time for which appends must stay refused, so that the server has freed all that it can. */
+    private static final Duration REFUSED = Duration.ofSeconds(Integer.getInteger("tidemark.seconds", 1));
+
+    private static final String YOUNG_BYTES = "TIDEMARK_ARCHIVE_YOUNG_BYTES";
+
+    /** The streams that fill a disk. */
+    enum Filling {
+        YOUNG,
+        FOLDERS,
+        BOTH,
+        /** Young streams on a disk without Redis, where only the archive's own reserve is left. */
+        APART
+    }
+
+    @TempDir
+    Path dir;
+
+    private final List<Integer> living = new ArrayList<>();
+    private int next;
+
+    static Stream<Filling> fillings() {
+        return Stream.of(System.getProperty("tidemark.fillings", "BOTH").split(","))
+                .map(Filling::valueOf);
+    }
+
+    @ParameterizedTest
+    @MethodSource("fillings")
+    void appendsResumeWhenHalfOfTheStreamsAreDeleted(Filling filling) {
+        Path data = dir.resolve("data");
+        Map<String, String> settings = Map.of(
+                YOUNG_BYTES,
+                filling == Filling.FOLDERS ? "none" : "64KiB",
+                "TIDEMARK_MEMORY_IDLE_AFTER",
+                System.getProperty("tidemark.idle", "1s"));
+        try (MountedDisk disk = MountedDisk.on(filling == Filling.APART ? data.resolve("archive") : data, DISK_MIB)) {
+            try (ServerProcess server = ServerProcess.start(data, settings)) {
+                Api api = server.api();
+                for (int round = 1; round <= ROUNDS; round++) {
+                    fill(api, filling);
+                    String full = living.size() + " streams leave " + (disk.freeBytes() >> 20) + " MiB";
+                    deleteHalf(api);
+                    long deletedNs = System.nanoTime();
+                    eventually(
+                            "appends resume", () -> api.get("/health/ready").status() == 200 && append(api, filling));
+                    long resumedMs = (System.nanoTime() - deletedNs) / 1_000_000;
+                    assertWhole(api, filling);
+                    System.out.printf(
+                            "%s, round %d: %s; appends resume %d ms after the deletions; %d streams are whole, %d MiB free%n",
+                            filling, round, full, resumedMs, living.size(), disk.freeBytes() >> 20);
+                }
+            }
+            try (ServerProcess again = ServerProcess.start(data, settings)) {
+                assertWhole(again.api(), filling);
+            }
+        }
+    }
+
+    @Test
+    void deletionExpiryAndRetentionUseTheRoomThatFoldsLeave() throws IOException {
+        Path data = dir.resolve("data");
+        try (MountedDisk disk = MountedDisk.on(data.resolve("archive"), 140)) {
+            try (ServerProcess earlier = ServerProcess.start(data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "-5h"))) {
+                assertEquals(
+                        201,
+                        earlier.api().put("pruned", "{\"roll\":\"hourly\"}").status());
+                archiveAsProducer(earlier.api(), 0);
+            }
+            try (ServerProcess server = ServerProcess.start(data, Map.of(YOUNG_BYTES, "64KiB"))) {
+                Api api = server.api();
+                archiveAsProducer(api, 1);
+                // The streams that stay take more room than is left for their copies.
+                while (living.size() < 750) {
+                    assertTrue(append(api, Filling.YOUNG));
+                }
+                living.forEach(n -> assertEquals(200, api.fold("s" + n).status()));
+                var unused = disk.fill(39L << 20);
+
+                assertEquals(204, api.delete("s" + living.remove(0)).status());
+                assertEquals(503, api.put("young", "{}").status());
+                assertEquals(503, api.put("folder", "{\"stripes\":2}").status());
+
+                assertEquals(
+                        200, api.put("pruned", "{\"archive_max_age\":\"1h\"}").status());
+                eventually("retention", () -> api.seam("pruned").getInteger("archived_events") == 1);
+
+                for (int i = 0; i < 60; i++) {
+                    String expiring = "s" + living.remove(living.size() - 1);
+                    eventually(
+                            "a lifetime",
+                            () -> api.put(expiring, "{\"expire_after\":\"1s\"}").status() == 200);
+                }
+                eventually("expiry and compaction", () -> disk.freeBytes() > 42L << 20);
+                assertWhole(api, Filling.YOUNG);
+            }
+        }
+    }
+
+    /** Retention must write a checkpoint of the producer before it removes a file. */
+    private static void archiveAsProducer(Api api, int seq) {
+        Api.Answer appended = api.send(api.request(Api.stream("pruned") + "/events?ack=archived")
+                .headers(
+                        "Content-Type",
+                        "application/json",
+                        "Producer-Id",
+                        "p",
+                        "Producer-Epoch",
+                        "0",
+                        "Producer-Seq",
+                        "" + seq)
+                .POST(HttpRequest.BodyPublishers.ofString("1")));
+        assertEquals(201, appended.status(), appended::text);
+    }
+
+    private void fill(Api api, Filling filling) {
+        Awaitility.await("a full disk")
+                .atMost(Duration.ofMinutes(15))
+                .during(REFUSED)
+                .until(() -> {
+                    int before = next;
+                    while (append(api, filling)) {
+                        assertTrue(living.size() < DISK_MIB * 100, "the disk never gets full");
+                    }
+                    return next == before && api.get("/health/ready").status() == 503;
+                });
+    }
+
+    /** Appends to a new stream; false if the disk is too full. */
+    private boolean append(Api api, Filling filling) {
+        Api.Answer answer = api.append("s" + next, "application/octet-stream", payload(next, filling));
+        if (answer.status() == 503 && answer.text().contains("disk")) {
+            return false;
+        }
+        assertEquals(201, answer.status(), answer::text);
+        living.add(next++);
+        return true;
+    }
+
+    private static byte[] payload(int stream, Filling filling) {
+        byte[] noise = new byte[filling == Filling.BOTH && stream % 5 == 0 ? 200_000 : 58_000];
+        new Random(stream).nextBytes(noise);
+        return noise;
+    }
+
+    /** Every second stream goes, so that no file of the shared queue becomes empty. */
+    private void deleteHalf(Api api) {
+        for (int i = living.size() - 1; i >= 0; i -= 2) {
+            Api.Answer deleted = api.delete("s" + living.remove(i));
+            assertEquals(204, deleted.status(), deleted::text);
+        }
+    }
+
+    private void assertWhole(Api api, Filling filling) {
+        for (int stream : living) {
+            List<JsonObject> events = api.events(Api.stream("s" + stream) + "/events");
+            assertEquals(1, events.size(), "events of s" + stream);
+            assertEquals(
+                    Base64.getEncoder().encodeToString(payload(stream, filling)),
+                    events.get(0).getString("base64"));
+        }
+    }
+
+    private static void eventually(String what, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .atMost(Duration.ofMinutes(2))
+                .pollDelay(Duration.ZERO)
+                .until(condition);
+    }
+}

@@ -1,0 +1,131 @@
+package dev.tidemark.client;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.proxy.FrontProxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * {@code /tidemark.js} in Chromium. On a page of another origin it shows each event once, over a stop, a kill and a front server that answers
+ * 502.
+ */
+@Tag("clients")
+@Timeout(180)
+class BrowserIT {
+    private static final Chromium CHROMIUM = new Chromium();
+    /** A page that logs what {@code follow} gives. */
+    private static final String PAGE = """
+            <script type="module">
+              import { follow } from '%s/tidemark.js';
+              follow('greetings', event => console.log(%s), { tail: 10 });
+            </script>
+            """;
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_HTTP_ALLOWED_ORIGINS", CHROMIUM.origin()));
+
+    private int appended;
+
+    private void append(int count) {
+        List<String> lines = IntStream.range(appended, appended + count)
+                .mapToObj(BrowserIT::payload)
+                .toList();
+        appended += count;
+        assertEquals(201, SERVER.api().append("greetings", lines).status());
+    }
+
+    /** An event with a number that JavaScript rounds. */
+    private static String payload(int n) {
+        return "{\"n\":" + n + ",\"data\":123456789012345678" + n % 10 + "}";
+    }
+
+    private void assertShown() throws Exception {
+        CHROMIUM.awaitNumbers(IntStream.range(0, appended).boxed().toList());
+    }
+
+    @AfterEach
+    void quit() throws Exception {
+        CHROMIUM.quit();
+    }
+
+    @AfterAll
+    static void close() throws Exception {
+        CHROMIUM.close();
+    }
+
+    @Test
+    void aWebSocketShowsEachEventOnceWhateverBreaksIt() throws Exception {
+        try (FrontProxy proxy = new FrontProxy(SERVER::url)) {
+            goesOn(proxy, PAGE.formatted(proxy.url(), "event.id, event.data"));
+        }
+    }
+
+    @Test
+    void soDoServerSentEventsWhereWebSocketsAreBlocked() throws Exception {
+        try (FrontProxy proxy = new FrontProxy(SERVER::url)) {
+            proxy.blockSockets();
+            goesOn(proxy, PAGE.formatted(proxy.url(), "event.id, event.data, event.raw"));
+        }
+        assertEquals(
+                IntStream.range(0, appended).mapToObj(BrowserIT::payload).toList(),
+                CHROMIUM.logged("log").stream().map(call -> call.getString(2)).toList());
+    }
+
+    private void goesOn(FrontProxy proxy, String page) throws Exception {
+        append(5);
+        CHROMIUM.open(page);
+        assertShown();
+        append(3);
+        assertShown();
+        SERVER.killAndRestart();
+        append(2);
+        assertShown();
+        proxy.badGateway(true);
+        SERVER.stopAndRestart();
+        append(3);
+        await().atMost(Duration.ofSeconds(30)).until(() -> proxy.refused() >= 2);
+        proxy.badGateway(false);
+        assertShown();
+        append(1);
+        assertShown();
+        assertEquals(List.of(), CHROMIUM.logged("error"));
+        assertEquals(List.of(), CHROMIUM.logged("warn"));
+        assertEquals(204, SERVER.api().delete("greetings").status());
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> !CHROMIUM.logged("error").isEmpty());
+        assertEquals(
+                "following 'greetings' ended: stream 'greetings' was deleted",
+                CHROMIUM.logged("error").get(0).getString(0));
+    }
+
+    @Test
+    void theChartWaitsForItsStreamAndGoesOnAfterARestart() throws Exception {
+        try (FrontProxy proxy = new FrontProxy(SERVER::url)) {
+            CHROMIUM.openAt(proxy.url() + "/examples/chart?stream=sensors&field=t");
+            await().atMost(Duration.ofSeconds(30)).until(() -> CHROMIUM.title().equals("Live chart"));
+            for (int t = 20; t < 22; t++) {
+                assertEquals(
+                        201,
+                        SERVER.api()
+                                .append("sensors", List.of("{\"t\":" + t + "}"))
+                                .status());
+                String title = t + " – t of sensors";
+                await().atMost(Duration.ofSeconds(30))
+                        .until(() -> CHROMIUM.title().equals(title));
+                SERVER.killAndRestart();
+            }
+        }
+    }
+}

@@ -1,0 +1,248 @@
+package dev.tidemark.client;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.tidemark.support.LineProgram;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Program;
+import dev.tidemark.support.proxy.FrontProxy;
+import dev.tidemark.support.proxy.TcpProxy;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code tidemark.js} in Node.js and in Chromium: the cases of {@code src/test/js/cases.mjs}, and the examples of the documents. */
+@Timeout(180)
+class JavaScriptIT {
+    private static final Chromium CHROMIUM = new Chromium();
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_HTTP_ALLOWED_ORIGINS", CHROMIUM.origin()));
+
+    private static final List<String> EVERYWHERE = List.of(
+            "retriesStoreOnce",
+            "aFailureSaysWhetherEventsMayBeStored",
+            "optionsThatFetchRefusesFailAtOnce",
+            "misspeltOptionsAreNamed",
+            "waitBeginsWithTheFirstEvent",
+            "followersWaitAndEndWithTheFinish",
+            "waitAlsoWorksWithAServerThatCannotWait",
+            "theCursorWaitsForTheHandler",
+            "eachEventIsHandledOnceOverCutsAndRejections",
+            "withoutAwaitHandlerNothingWaits",
+            "aSlowHandlerHoldsNoLargeBacklog",
+            "onlyTheBadByteOfTextIsReplaced",
+            "aFilterSurvivesCutsAndMovesTheCursor",
+            "aSearchThatStopsEarlySaysWhereToGoOn",
+            "heartbeatsAndGapsOfALongSearchAreNoEvents");
+    private static final List<String> OF_GROUPS = List.of(
+            "aWorkerAcknowledgesRetriesAndRejects",
+            "workersEndWithTheirStream",
+            "aSlowWorkerKeepsItsEventsAndGivesTheRestBack",
+            "aWorkerRefusesMisplacedOptionsAndTellsWhyItEnds",
+            "anOrderedWorkerGetsEachEventOnceOverCuts");
+    private static final List<String> IN_A_BROWSER =
+            List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
+
+    private static FrontProxy cutting;
+    private static HttpServer foreign;
+
+    @TempDir
+    Path dir;
+
+    /** Fault model: one in so many answers to an append is swallowed, and its connection closed. Requests arrive as they were sent. */
+    private static final class Dropping extends TcpProxy {
+        private final int every;
+        private final AtomicInteger answers = new AtomicInteger();
+
+        Dropping(int every) throws IOException {
+            this.every = every;
+            start();
+        }
+
+        @Override
+        protected int target() {
+            return URI.create(SERVER.url()).getPort();
+        }
+
+        @Override
+        protected void serve(Socket client, Socket server) throws IOException {
+            run(() -> {
+                try (server) {
+                    client.getInputStream().transferTo(server.getOutputStream());
+                }
+            });
+            byte[] buffer = new byte[16 << 10];
+            for (int length; (length = server.getInputStream().read(buffer)) >= 0; ) {
+                boolean stored =
+                        new String(buffer, 0, length, StandardCharsets.ISO_8859_1).matches("(?s)HTTP/1.1 20[01].*");
+                if (stored && answers.incrementAndGet() % every == 0) {
+                    return;
+                }
+                client.getOutputStream().write(buffer, 0, length);
+            }
+        }
+
+        JsonObject options() {
+            return JsonObject.of("url", "http://127.0.0.1:" + port());
+        }
+    }
+
+    @BeforeAll
+    static void startProxy() throws IOException {
+        cutting = new FrontProxy(SERVER::url);
+        Random random = new Random(1);
+        cutting.cutAfter(() -> random.nextInt(2_000, 12_000));
+        foreign = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        foreign.createContext("/", JavaScriptIT::answerAsAnotherServer);
+        foreign.start();
+    }
+
+    /** The path begins with a status, for a redirect to the server, or with the kind of a body that comes with status 200. */
+    private static void answerAsAnotherServer(HttpExchange exchange) throws IOException {
+        String[] path = exchange.getRequestURI().getRawPath().split("/", 3);
+        boolean redirects = path[1].startsWith("3");
+        exchange.getResponseHeaders().add("Location", SERVER.url() + "/" + path[2]);
+        exchange.getResponseHeaders().add("Content-Type", "text/" + path[1]);
+        exchange.sendResponseHeaders(redirects ? Integer.parseInt(path[1]) : 200, 0);
+        exchange.getResponseBody()
+                .write((path[1].equals("json") ? "{\"count\":1}" : "<p>").getBytes(StandardCharsets.UTF_8));
+        exchange.close();
+    }
+
+    @AfterAll
+    static void close() throws IOException {
+        cutting.close();
+        foreign.stop(0);
+        CHROMIUM.close();
+    }
+
+    /** A module that runs cases one after the other, and logs a line for each. */
+    private static String program(String library, String prefix, List<String> cases, Dropping lossy, Dropping mute)
+            throws IOException {
+        JsonObject servers = JsonObject.of(
+                "direct", JsonObject.of("url", SERVER.url()), "lossy", lossy.options(), "mute", mute.options());
+        servers.put("cutting", JsonObject.of("url", cutting.url()));
+        servers.put(
+                "foreign",
+                JsonObject.of("url", "http://127.0.0.1:" + foreign.getAddress().getPort()));
+        return "import * as library from '" + library + "';\n" + Files.readString(Path.of("src/test/js/cases.mjs"))
+                + """
+                for (const run of %s) {
+                  console.log(await run(library, '%s' + run.name, %s).then(() => run.name, failure => `${run.name}: ${failure.stack}`));
+                }
+                """.formatted(cases, prefix, servers);
+    }
+
+    private String libraryAsFile() throws IOException {
+        return Files.writeString(
+                        dir.resolve("tidemark.mjs"), Files.readString(Path.of("src/main/resources/web/tidemark.js")))
+                .toUri()
+                .toString();
+    }
+
+    private LineProgram node(String program) throws IOException {
+        return new LineProgram(
+                Program.NODE.path(),
+                "--no-warnings",
+                Files.writeString(dir.resolve("program.mjs"), program).toString());
+    }
+
+    @Test
+    void inNode() throws Exception {
+        // A redirect between other origins hides a page's origin, so the server refuses it there.
+        List<String> cases = Stream.concat(EVERYWHERE.stream(), Stream.of("onlyAnAcknowledgementIsASuccess"))
+                .toList();
+        runInNode(cases);
+    }
+
+    @Test
+    void groupsInNode() throws Exception {
+        runInNode(OF_GROUPS);
+    }
+
+    private void runInNode(List<String> cases) throws Exception {
+        try (Dropping lossy = new Dropping(4);
+                Dropping mute = new Dropping(1);
+                LineProgram node = node(program(libraryAsFile(), "node-", cases, lossy, mute))) {
+            node.awaitEnd();
+            assertEquals(cases, node.lines());
+        }
+    }
+
+    @Test
+    void inChromium() throws Exception {
+        List<String> cases = Stream.of(EVERYWHERE, OF_GROUPS, IN_A_BROWSER)
+                .flatMap(List::stream)
+                .toList();
+        try (Dropping lossy = new Dropping(4);
+                Dropping mute = new Dropping(1)) {
+            String program = program(SERVER.url() + "/tidemark.js", "page-", cases, lossy, mute);
+            CHROMIUM.open("<script type=module>" + program + "</script>");
+            await().atMost(Duration.ofSeconds(120))
+                    .untilAsserted(() ->
+                            assertEquals(cases.size(), logged().size(), logged() + " " + CHROMIUM.logged("error")));
+            assertEquals(cases, logged());
+        }
+    }
+
+    private static List<String> logged() {
+        return CHROMIUM.logged("log").stream().map(call -> call.getString(0)).toList();
+    }
+
+    private static String example(String page, String stream) throws IOException {
+        String code = Files.readString(Path.of(page)).split("```js\n")[1].split("```")[0];
+        return code.replace("http://127.0.0.1:8440", SERVER.url()).replace("'orders'", "'" + stream + "'");
+    }
+
+    @Test
+    void theExampleOfThePackageRuns() throws Exception {
+        String example = example("packaging/npm/README.md", "package");
+        try (LineProgram node = node(example.replace("'tidemark'", "'" + libraryAsFile() + "'"))) {
+            node.await("two events", program -> program.lines().size() >= 2);
+            assertEquals(List.of("{ order: 17 }", "{ order: 18 }"), node.lines());
+        }
+    }
+
+    @Test
+    void theManualsExampleForNodeRuns() throws Exception {
+        String example = Files.readString(Path.of("docs/javascript.md"))
+                .split("```js\n")[2]
+                .split("```")[0];
+        try (LineProgram node = node(
+                example.replace("./tidemark.mjs", libraryAsFile()).replace("http://127.0.0.1:8440", SERVER.url()))) {
+            node.await("an event", program -> !program.lines().isEmpty());
+            assertEquals(List.of("{ order: 17 }"), node.lines());
+        }
+    }
+
+    @Test
+    void theExampleOfTheManualRuns() throws Exception {
+        CHROMIUM.open("<script type=module>" + example("docs/javascript.md", "manual") + "</script>");
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertEquals(
+                        "[[{\"order\":17}], [{\"order\":18}], [{\"order\":19}]]",
+                        CHROMIUM.logged("log").toString()));
+    }
+}

@@ -1,0 +1,122 @@
+package dev.tidemark.manual;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.support.Command;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.SkippedTests;
+import dev.tidemark.support.proxy.FrontProxy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The blocks of {@code docs/recipes.md}, run as they stand there. */
+@Timeout(120)
+class RecipesIT {
+    private static final Page RECIPES = Page.of("docs/recipes.md");
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_METRICS_STREAMS", "measured"));
+
+    @TempDir
+    Path folder;
+
+    private Process start(String url, String... words) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(words)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("out").toFile());
+        builder.environment().put("TIDEMARK_URL", url);
+        return builder.start();
+    }
+
+    private List<String> output() throws IOException {
+        return Files.readAllLines(folder.resolve("out"));
+    }
+
+    private void awaitPayloads(String... expected) {
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertEquals(
+                        List.of(expected),
+                        output().stream()
+                                .map(line -> line.replaceFirst("^EVT\\w{11} ", ""))
+                                .toList()));
+    }
+
+    @Test
+    void pythonAppendsAndFollowsOverAKillOfTheServer() throws Exception {
+        String python = Program.PYTHON.path();
+        assertEquals(201, SERVER.api().append("readings", List.of("1")).status());
+        try (FrontProxy front = new FrontProxy(SERVER::url)) {
+            Process following =
+                    start(front.url(), python, "-c", RECIPES.blocks("python").get(0));
+            try {
+                awaitPayloads("1", "{'celsius': 21.5}");
+                SERVER.killAndRestart();
+                assertEquals(201, SERVER.api().append("readings", List.of("2")).status());
+                awaitPayloads("1", "{'celsius': 21.5}", "2");
+            } finally {
+                following.destroy();
+            }
+        }
+    }
+
+    @Test
+    void duckDbQueriesADayAndWritesASpreadsheet() throws Exception {
+        if (start(SERVER.url(), "sh", "-c", "command -v duckdb").waitFor() != 0) {
+            throw SkippedTests.skip("duckdb isn't installed (conda-forge's package: duckdb-cli)");
+        }
+        String tidemark = "tidemark() { " + quoted(Command.command(List.of())) + " \"$@\"; }\n";
+        List<String> flights = List.of(
+                "{\"origin\":\"SFO\",\"delay\":10}",
+                "{\"origin\":\"LAS\",\"delay\":-5}",
+                "{\"origin\":\"SFO\",\"delay\":20}");
+        assertEquals(201, SERVER.api().append("flights", flights).status());
+
+        int exit = start(
+                        SERVER.url(),
+                        "sh",
+                        "-ec",
+                        tidemark + RECIPES.blocks("sh").get(0))
+                .waitFor();
+
+        assertEquals(List.of("origin,delay", "LAS,-5.0", "SFO,15.0"), output());
+        assertEquals(0, exit);
+        assertEquals(
+                List.of("id,time,origin,delay", "SFO,10", "LAS,-5", "SFO,20"),
+                Files.readAllLines(folder.resolve("day.csv")).stream()
+                        .map(line -> line.replaceFirst("^EVT\\w{11},20\\d\\d-\\d\\d-\\d\\d [\\d:.]+,", ""))
+                        .toList());
+    }
+
+    private static String quoted(List<String> words) {
+        return words.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
+    }
+
+    @Test
+    void theMetricsOfAServerStandInTheManualByTheirFullNames() {
+        assertEquals(201, SERVER.api().append("measured", List.of("1")).status());
+        List<String> documented = Page.of("docs/monitoring.md").names("topic", 1);
+        List<String> served = Pattern.compile("(?m)^# TYPE tidemark_(\\w+)")
+                .matcher(SERVER.api().get("/metrics").text())
+                .results()
+                .map(found -> found.group(1))
+                .toList();
+        assertTrue(served.contains("stream_live_events"), served::toString);
+        assertEquals(
+                List.of(),
+                served.stream().filter(name -> !documented.contains(name)).toList());
+    }
+}

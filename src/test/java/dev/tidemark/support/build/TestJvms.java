@@ -1,0 +1,49 @@
+package dev.tidemark.support.build;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** The build runs test classes in several JVMs side by side. This keeps them out of each other's ports and files. */
+public final class TestJvms {
+    /** A flag for JVMs that tests start: they end before the work of the second compiler pays. */
+    public static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1";
+
+    /** Flags that shorten the start of a node, except in long runs, whose pauses are figures. */
+    public static final List<String> SHORT_WARM_UP =
+            System.getProperty("tidemark.rounds") == null ? List.of("-Dtidemark.warmUps=2") : List.of();
+
+    private static final int PORTS = 2_000;
+    /** Each JVM has its own ports, below those that the system gives to connections. So a server can be restarted on its port. */
+    private static final int FIRST_PORT = 10_000 + PORTS * Integer.getInteger("tidemark.jvm", 0);
+
+    private static final AtomicInteger NEXT =
+            new AtomicInteger((int) (ProcessHandle.current().pid() * 97 % PORTS));
+
+    private TestJvms() {}
+
+    /** A port on which nothing listens, and which no other test gets. */
+    public static int freePort() {
+        for (int tries = 0; tries < PORTS; tries++) {
+            try (ServerSocket free = new ServerSocket(FIRST_PORT + NEXT.getAndIncrement() % PORTS)) {
+                return free.getLocalPort();
+            } catch (IOException taken) {
+                continue;
+            }
+        }
+        throw new IllegalStateException("no free port from " + FIRST_PORT + " on");
+    }
+
+    /** Waits until no other JVM prepares the named files of {@code target}. Closing the result lets the next one go on. */
+    public static FileChannel lock(String name) throws IOException {
+        Path file = Files.createDirectories(Path.of("target", "locks")).resolve(name);
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        var unused = channel.lock();
+        return channel;
+    }
+}

@@ -1,0 +1,104 @@
+package dev.tidemark.support.cluster;
+
+import dev.tidemark.livelog.RedisCluster;
+import dev.tidemark.livelog.RedisProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
+
+/** The Redis of a {@link LocalCluster}, which fails over. */
+public interface ClusterRedis extends AutoCloseable {
+    String url();
+
+    /** Kills the primary that has a key, once a replica can take its place. */
+    void killPrimary(String key);
+
+    /** Gives the Redis that was promoted a replica. */
+    void repair() throws IOException;
+
+    @Override
+    void close();
+
+    /** A primary, a replica and a Sentinel. */
+    final class WithSentinel implements ClusterRedis {
+        private final String host;
+        private final RedisProcess sentinel;
+        private RedisProcess primary;
+        private RedisProcess replica;
+
+        public WithSentinel(String host) throws IOException {
+            this.host = host;
+            primary = RedisProcess.start(RedisProcess.reachedAt(host));
+            replica = newReplica();
+            sentinel = RedisProcess.startSentinel(primary, host);
+        }
+
+        private RedisProcess newReplica() {
+            return RedisProcess.start(
+                    RedisProcess.reachedAt(host, "--replicaof", host, Integer.toString(primary.port())));
+        }
+
+        @Override
+        public String url() {
+            return "redis+sentinel://" + host + ":" + sentinel.port() + "/main";
+        }
+
+        @Override
+        public void killPrimary(String key) {
+            String port = Integer.toString(replica.port());
+            Awaitility.await("Sentinel knows the replica")
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> replica.ask("INFO", "replication").toString().contains("master_link_status:up")
+                            && sentinel.ask("SENTINEL", "REPLICAS", "main")
+                                    .toString()
+                                    .contains(port));
+            primary.close();
+        }
+
+        @Override
+        public void repair() {
+            primary = replica;
+            replica = newReplica();
+        }
+
+        @Override
+        public void close() {
+            List.of(sentinel, replica, primary).forEach(RedisProcess::close);
+        }
+    }
+
+    /** A Redis Cluster of six servers. */
+    final class OfSix implements ClusterRedis {
+        private final RedisCluster cluster;
+        private RedisProcess killed;
+
+        public OfSix(String host) throws IOException {
+            cluster = new RedisCluster(host);
+        }
+
+        @Override
+        public String url() {
+            return cluster.url();
+        }
+
+        @Override
+        public void killPrimary(String key) {
+            killed = cluster.nodesOf(key).stream()
+                    .filter(node -> node.ask("INFO", "replication").toString().contains("role:master"))
+                    .findFirst()
+                    .orElseThrow();
+            killed.kill();
+        }
+
+        @Override
+        public void repair() throws IOException {
+            cluster.restartAsReplica(killed);
+        }
+
+        @Override
+        public void close() {
+            cluster.close();
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.tidemark.support.cluster;
+
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.load.Ledger;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A node of {@link LocalCluster}. Its process is another one after each start. */
+public final class NodeProcess implements AutoCloseable {
+    private static final Pattern SERVED = Pattern.compile("serves (\\d+) of");
+
+    private final Path data;
+    private final NodeNetwork.Place place;
+
+    private final Map<String, String> environment;
+
+    private volatile ServerProcess process;
+    private volatile Api api = new Api("http://127.0.0.1:1");
+
+    /**
+     * Starts it and doesn't wait.
+     *
+     * @param place where it runs
+     * @param nodePort port for the other nodes
+     * @param cluster settings that all nodes share
+     */
+    NodeProcess(Path data, NodeNetwork.Place place, int nodePort, Map<String, String> cluster) {
+        this.data = data;
+        this.place = place;
+
+        environment = new HashMap<>(cluster);
+        environment.put("TIDEMARK_CLUSTER_NODE", String.valueOf(data.getFileName()));
+        environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + nodePort);
+        environment.put("TIDEMARK_HTTP_HOST", place.host());
+        environment.put("TIDEMARK_INSECURE", "true");
+        process = launch();
+    }
+
+    private ServerProcess launch() {
+        return ServerProcess.launch(data, environment, place.entry());
+    }
+
+    /** Starts it again after its end, and waits until it is ready. */
+    public void restart(Ledger ledger) {
+        checkLog(ledger);
+        keepLog();
+        process = launch();
+        awaitReady();
+    }
+
+    void awaitReady() {
+        api = process.api();
+    }
+
+    /** Answers of the node; of its last process if it has none now. */
+    public Api api() {
+        return api;
+    }
+
+    public Path data() {
+        return data;
+    }
+
+    public ServerProcess process() {
+        return process;
+    }
+
+    public NodeNetwork.Place place() {
+        return place;
+    }
+
+    /** Number of shards that it serves. */
+    public int shards() {
+        Matcher served = SERVED.matcher(api.get("/health/ready").text());
+        return served.find() ? Integer.parseInt(served.group(1)) : 0;
+    }
+
+    /** Looks into the log of a process that has ended or soon will. */
+    void checkLog(Ledger ledger) {
+        if (!process.process().isAlive()) {
+            process.awaitLogEnd();
+        }
+        process.troublesBesidesOutage().forEach(line -> ledger.other("the log of " + data.getFileName() + ": " + line));
+    }
+
+    /** Ends it, and leaves its log beside its data. */
+    @Override
+    public void close() {
+        process.close();
+        keepLog();
+    }
+
+    private void keepLog() {
+        process.awaitLogEnd();
+        try {
+            Path log = data.resolveSibling(data.getFileName() + ".log");
+            Files.write(log, process.log(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
