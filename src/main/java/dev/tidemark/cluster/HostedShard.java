@@ -90,7 +90,7 @@ public final class HostedShard {
         if (shard == null) {
             return Future.succeededFuture();
         }
-        return (inOrder ? shard.retelling.beforeHandOver() : Future.succeededFuture())
+        return (inOrder ? shard.beforeHandOver() : Future.succeededFuture())
                 .transform(told -> shard.handOver().leave(inOrder));
     }
 

@@ -8,11 +8,11 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.shard.InterimParts;
 import dev.tidemark.shard.LastOwner;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.TierWait;
 import dev.tidemark.spread.LocalMembers;
 import dev.tidemark.spread.MemberCalls;
 import dev.tidemark.spread.SpreadPorts;
@@ -250,7 +250,7 @@ public final class LocalShards implements ShardHost {
 
     /** Fetches the archives for the server that replaces an interim one. Tries again as long as that serves. */
     private void prepareSuccessor(int number, Deployed shard) {
-        InterimParts interim = shard.server.shard().interim;
+        TierWait interim = shard.server.shard().interim().orElse(null);
         if (interim == null || !shard.equals(shards.get(number))) {
             return;
         }
@@ -317,7 +317,7 @@ public final class LocalShards implements ShardHost {
                                 number,
                                 epoch,
                                 (clock.monotonicNs() - beganNs) / 1_000_000,
-                                shard.server.shard().interim == null
+                                shard.server.shard().interim().isEmpty()
                                         ? ""
                                         : "; Redis alone serves until the archives are fetched");
                     }
@@ -376,7 +376,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public boolean isFetching(int number) {
-        InterimParts interim = server(number).shard().interim;
+        TierWait interim = server(number).shard().interim().orElse(null);
         return interim != null && !interim.isTierFailing();
     }
 

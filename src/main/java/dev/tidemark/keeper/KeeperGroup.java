@@ -30,6 +30,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The keepers of this process. Places streams on them by hash, and takes calls from any thread to the loop that owns the stripe. */
@@ -39,7 +40,11 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     private final Clock clock;
     private final MemoryBudget memory;
     public final KeeperCounters counters = new KeeperCounters();
-    private final List<KeeperVerticle> keepers = new ArrayList<>();
+    private final int count;
+    private final Function<ArchivedState, Keeper> newKeeper;
+
+    /** Empty before the start. */
+    private volatile List<KeeperVerticle> keepers = List.of();
 
     /** @param count number of keepers, each with an event loop and a connection of its own */
     public KeeperGroup(
@@ -47,7 +52,6 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             Clock clock,
             int count,
             StripeAppender.Connector connector,
-            ArchivedState archive,
             IdReservation reservation,
             KeeperLimits limits,
             MemoryPool pool) {
@@ -55,14 +59,15 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         this.callers = CallerContext.of(vertx);
         this.clock = clock;
         this.memory = new MemoryBudget(limits.memoryBytesMax(), pool);
-        for (int i = 0; i < count; i++) {
-            keepers.add(
-                    new KeeperVerticle(new Keeper(clock, connector, archive, reservation, limits, memory, counters)));
-        }
+        this.count = count;
+        newKeeper = archive -> new Keeper(clock, connector, archive, reservation, limits, memory, counters);
     }
 
     /** Starts the keepers; completes when all are connected, fails if one can't connect now. */
-    public Future<Void> start() {
+    public Future<Void> start(ArchivedState archive) {
+        keepers = Stream.generate(() -> new KeeperVerticle(newKeeper.apply(archive)))
+                .limit(count)
+                .toList();
         memory.join();
         return Future.all(keepers.stream()
                         .map(keeper -> vertx.deployVerticle(keeper, new DeploymentOptions()))

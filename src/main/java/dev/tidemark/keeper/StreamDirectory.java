@@ -7,6 +7,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
@@ -142,6 +143,17 @@ public final class StreamDirectory implements Streams {
         return catalog.inTurn(stream.entry, task);
     }
 
+    /** See {@link IdleStreams#whileOpen}. */
+    public Future<Void> whileOpen(StreamId stream, Supplier<Future<Void>> change) {
+        IdleStreams others = idle;
+        return others == null ? change.get() : others.whileOpen(stream, change);
+    }
+
+    /** Number of idle streams. */
+    public int idleCount() {
+        return count.idle();
+    }
+
     /** See {@link Catalog#conflicts}. */
     public Collection<String> conflicts() {
         return catalog.conflicts();
@@ -165,6 +177,12 @@ public final class StreamDirectory implements Streams {
         KeeperStream stream = awake.get(name.value());
         IdleStreams others = idle;
         return stream != null || others == null ? stream : others.find(name);
+    }
+
+    /** The stream of this incarnation; null if it is deleted. */
+    public @Nullable KeeperStream find(StreamId id) {
+        KeeperStream stream = find(id.name());
+        return stream != null && stream.id().equals(id) ? stream : null;
     }
 
     @Override

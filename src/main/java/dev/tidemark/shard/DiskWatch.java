@@ -170,7 +170,7 @@ public final class DiskWatch {
     }
 
     /** Free bytes on the disk of the archives beyond those that appends and folds need; negative if some are lacking. Blocks. */
-    long spareBytes() throws IOException {
+    public long spareBytes() throws IOException {
         return disks.of(archive).freeBytes() - archiveNeededBytes;
     }
 

@@ -2,7 +2,7 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.Archive;
-import dev.tidemark.fold.FoldWorkers;
+import dev.tidemark.fold.FoldFigures;
 import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperGroup;
@@ -12,6 +12,7 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.shard.state.LiveLogParts;
+import dev.tidemark.stream.Folds;
 import dev.tidemark.tier.sync.TierSync;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
@@ -30,7 +31,8 @@ public record ShardFigures(
         IdReservation ids,
         LiveLogParts live,
         MemoryPressure pressure,
-        FoldWorkers fold,
+        Folds fold,
+        FoldFigures foldFigures,
         RetentionVerticle retention,
         Archive archive,
         DiskWatch disk,

@@ -15,7 +15,7 @@ import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.recovery.AcknowledgedEntries;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.shard.state.ShardState;
+import dev.tidemark.shard.state.Found;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
@@ -24,24 +24,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The reservation of a shard's ids: begins where the previous owner's may have ended, and tells the next owner where it ends. Any thread. */
-final class ShardIds {
+public final class ShardIds {
     private static final Logger LOG = LoggerFactory.getLogger(ShardIds.class);
 
+    /** The way of a reservation to the next owner. */
+    public interface Store {
+        /** The run id of the Redis whose loss would take acknowledged events, if no replica has them. */
+        Future<String> redisRunId();
+
+        /** Makes the reservation that was just written to the data directory known to the next owner. */
+        Future<Void> keepReservation(AcknowledgedFile acknowledged);
+
+        /** The ids and frontiers for the owner that follows a stop in order. */
+        IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
+    }
+
     private final Vertx vertx;
-    private final ShardState state;
+    private final Found found;
+    private final Store store;
     private final ReservationFile file;
     private final AcknowledgedFile acknowledged;
     private final Position archived;
     private final RecoveredState before;
 
-    final IdReservation ids;
+    public final IdReservation ids;
 
     /** Gathers the evidence of what the previous owner left, and reserves new ids. Blocks. */
-    ShardIds(Machine machine, ShardState state, boolean hasTier, StartSteps steps) {
+    ShardIds(Machine machine, Found found, Store store, boolean hasTier, StartSteps steps) {
         vertx = machine.vertx();
         Clock clock = machine.clock();
-        this.state = state;
-        ShardState.Found found = state.found();
+        this.found = found;
+        this.store = store;
         acknowledged = found.data().acknowledged(machine.bootId());
         steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
         file = found.data().reservation();
@@ -71,12 +84,12 @@ final class ShardIds {
     }
 
     /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */
-    boolean wasOpen(Generation stream) {
+    public boolean wasOpen(Generation stream) {
         return acknowledged.has(stream);
     }
 
     /** Notes that a new stream has acknowledged nothing, and then writes its record. So keys that a kill keeps from being made don't pass for lost ones. Blocks. */
-    void creating(StreamRecord stream, Runnable writeRecord) {
+    public void creating(StreamRecord stream, Runnable writeRecord) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
             acknowledged.slot(new StripeId(stream.id(), i)).acknowledged(Position.ZERO, 0);
         }
@@ -89,7 +102,7 @@ final class ShardIds {
     }
 
     /** Frees the notes of a deleted stream, also of stripes that no keeper has opened. May block. */
-    void removed(StreamId stream, int stripes) {
+    public void removed(StreamId stream, int stripes) {
         for (int i = 0; i < stripes; i++) {
             acknowledged.slot(new StripeId(stream, i)).free();
         }
@@ -100,33 +113,32 @@ final class ShardIds {
                     file.write(before.running(highMs, startMs, holder));
                     acknowledged.reached(archived);
                 })))
-                .compose(written -> state.keepReservation(acknowledged));
+                .compose(written -> store.keepReservation(acknowledged));
     }
 
     /** The run id of the Redis whose loss would take acknowledged events. */
     private Future<String> holder() {
-        return state.found().live().liveLog().replicas().haveAll()
+        return found.live().liveLog().replicas().haveAll()
                 ? Future.succeededFuture(ReservationFile.REPLICATED)
-                : state.redisRunId();
+                : store.redisRunId();
     }
 
     /** Writes down that the shard stopped in order, with everything folded. Blocks. */
-    void writeStop(Collection<KeeperStream> streams) {
-        // A cluster's shard may go on at a machine whose clock is behind.
-        IdReservation.Stop stop = state.epoch() == 0 ? ids.stop(streams) : ids.handOver(streams);
-        file.write(before.stopped(ids, stop, state.found().live().facts().runId()));
+    public void writeStop(Collection<KeeperStream> streams) {
+        IdReservation.Stop stop = store.stop(ids, streams);
+        file.write(before.stopped(ids, stop, found.live().facts().runId()));
     }
 
     /** Tells the next owner, through Redis, where ids and frontiers stand. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
-        return holder().compose(holder ->
-                state.found().live().liveLog().reserve(file.format(before.stopped(ids, stop, holder))));
+        return holder().compose(
+                        holder -> found.live().liveLog().reserve(file.format(before.stopped(ids, stop, holder))));
     }
 
     /** The same as text, for a mark in the tier. */
-    String handOverText(Collection<KeeperStream> streams) {
-        return file.format(before.stopped(
-                ids, ids.handOver(streams), state.found().live().facts().runId()));
+    public String handOverText(Collection<KeeperStream> streams) {
+        return file.format(
+                before.stopped(ids, ids.handOver(streams), found.live().facts().runId()));
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -28,6 +29,7 @@ import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.source.RedisSources;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.TakeOver;
 import java.util.Set;
@@ -302,23 +304,38 @@ class PackageRulesTest {
             .dependOnClassesThat()
             .resideInAPackage("dev.tidemark.server..");
 
-    /** Each file counts as one part, with the classes inside it. */
     @ArchTest
-    static final ArchRule FILES_OF_THE_SERVER_FORM_NO_CIRCLE = slices().assignedFrom(new SliceAssignment() {
-                @Override
-                public SliceIdentifier getIdentifierOf(JavaClass type) {
-                    return type.getName().startsWith("dev.tidemark.server.")
-                            ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
-                            : SliceIdentifier.ignore();
-                }
+    static final ArchRule FILES_OF_THE_SERVER_FORM_NO_CIRCLE = filesFormNoCircle("server");
 
-                @Override
-                public String getDescription() {
-                    return "the files of the server";
-                }
-            })
+    @ArchTest
+    static final ArchRule FILES_OF_THE_SHARD_FORM_NO_CIRCLE = filesFormNoCircle("shard");
+
+    @ArchTest
+    static final ArchRule NOBODY_REACHES_INTO_A_SHARD = fields().that()
+            .areDeclaredIn(Shard.class)
+            .and()
+            .areNotStatic()
             .should()
-            .beFreeOfCycles();
+            .bePrivate();
+
+    /** Each file counts as one part, with the classes inside it. */
+    private static ArchRule filesFormNoCircle(String outer) {
+        return slices().assignedFrom(new SliceAssignment() {
+                    @Override
+                    public SliceIdentifier getIdentifierOf(JavaClass type) {
+                        return type.getName().startsWith("dev.tidemark." + outer + ".")
+                                ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+                                : SliceIdentifier.ignore();
+                    }
+
+                    @Override
+                    public String getDescription() {
+                        return "the files of the " + outer;
+                    }
+                })
+                .should()
+                .beFreeOfCycles();
+    }
 
     /** Users' tests bring JUnit. A server has none. */
     @ArchTest

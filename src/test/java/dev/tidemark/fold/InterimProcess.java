@@ -14,6 +14,7 @@ import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.retention.LifeRound;
+import dev.tidemark.shard.interim.BeyondRedis;
 import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.stream.LiveStream;
@@ -44,7 +45,7 @@ final class InterimProcess extends YoungOwner implements RecordStore, ArchivedSt
 
     @Override
     Future<Position> foldAll(LiveStream stream) {
-        return Future.failedFuture(Interim.needsTier(stream.name()));
+        return Future.failedFuture(BeyondRedis.needsTier(stream.name()));
     }
 
     @Override

@@ -27,10 +27,10 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.HandOver;
-import dev.tidemark.shard.LastFoldRules;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.shard.recovery.RecoveryMutant;
+import dev.tidemark.shard.storage.LastFold;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -188,7 +188,7 @@ public final class KeeperWorld implements SealedChunks {
 
     /** The process stops with nothing in flight, and a new one starts. */
     public void stopAndRestart() {
-        if (LastFoldRules.mayStopInOrder(stream)) {
+        if (LastFold.mayStopInOrder(List.of(stream))) {
             writeStop(reservation.stop(List.of(stream)));
         }
         liveLog.dropConnections();

@@ -25,7 +25,7 @@ class StreamDirectoryTest {
     void listsStreamsInPagesByTheBeginningsOfTheirNames() {
         FakeClock clock = FakeClock.atStart();
         KeeperGroup noKeepers = new KeeperGroup(
-                null, clock, 0, null, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
+                null, clock, 0, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         StreamDirectory directory =
                 new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
         for (String name : List.of("b", "a/1", "é", "a", "c")) {

@@ -104,14 +104,7 @@ class HungKeeperTest {
             }
         };
         keepers = new KeeperGroup(
-                vertx,
-                clock,
-                4,
-                liveLog,
-                nothing,
-                reservation,
-                KeeperLimits.of(256 << 20, 64 << 20, 60_000),
-                new MemoryPool());
+                vertx, clock, 4, liveLog, reservation, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         CallerContext callers = CallerContext.of(vertx);
         directory = new StreamDirectory(
                 new Catalog(new Store(), null, StreamSettings.DEFAULT, clock, new Random(), callers),
@@ -123,7 +116,7 @@ class HungKeeperTest {
                 Integer.MAX_VALUE,
                 clock,
                 callers);
-        done(keepers.start());
+        done(keepers.start(nothing));
         stream = done(directory.put(new StreamName("four"), Map.of(Setting.STRIPES, 4L))).stream();
         MemoryArchive archive = new MemoryArchive(stream.id().generation());
         WorkerExecutor workers = vertx.createSharedWorkerExecutor("read");

@@ -4,9 +4,9 @@ import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.fold.Simulation;
 import dev.tidemark.keeper.IdReservation;
-import dev.tidemark.shard.LastFoldRules;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.storage.LastFold;
 import dev.tidemark.tier.sync.NumberedStream;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -184,7 +184,7 @@ final class StopMarkSimulation implements Simulation {
         stream.watermark = foldEnds && !inWindow ? acknowledged : stream.watermark;
         copied = random.nextInt(4) > 0 ? stream.watermark : copied;
         stoppedInOrder = foldEnds && copied == acknowledged && knowsMarks;
-        if (foldEnds && LastFoldRules.mayStopInOrder(stream)) {
+        if (foldEnds && LastFold.mayStopInOrder(List.of(stream))) {
             onDisk = recovered.stopped(ids, ids.stop(List.of(stream)), disk);
         }
         marked.add(onDisk);

@@ -127,7 +127,7 @@ public final class HealthChecks implements Health {
     }
 
     private Check fold() {
-        List<LiveStream> failing = new ArrayList<>(shard.fold().figures.failing());
+        List<LiveStream> failing = new ArrayList<>(shard.foldFigures().failing());
         failing.removeIf(stream -> !shard.fold().status(stream).isFailing());
         if (failing.isEmpty()) {
             boolean accounted = shard.audits().mismatches() == 0;

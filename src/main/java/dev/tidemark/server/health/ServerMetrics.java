@@ -35,7 +35,7 @@ final class ServerMetrics {
         StreamTotals streams = StreamTotals.of(shard, streamsChosen);
         keepers(shard.keepers().counters);
         redis(shard.pressure().usage());
-        folds(shard.fold().figures);
+        folds(shard.foldFigures());
         reads(shard.reads());
         streams(streams);
         for (StreamTotals.Chosen chosen : streams.chosen()) {

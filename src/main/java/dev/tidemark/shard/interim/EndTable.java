@@ -89,7 +89,7 @@ public final class EndTable implements YoungStreams {
         try {
             return text == null ? null : EndText.parse(name.value(), text);
         } catch (IllegalArgumentException damaged) {
-            throw Interim.needsTier(name).causedBy(damaged);
+            throw BeyondRedis.needsTier(name).causedBy(damaged);
         }
     }
 

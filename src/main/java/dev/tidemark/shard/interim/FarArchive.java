@@ -103,7 +103,7 @@ record FarArchive(
 
     private ArchivePage page(boolean isFar) {
         if (isFar) {
-            throw Interim.needsTier(stream.name());
+            throw BeyondRedis.needsTier(stream.name());
         }
         return new ArchivePage(
                 new ChunkBuilder(stream.generation(), end.stripes().size() == 1 ? 0 : -1).view(), List.of(), false);
@@ -111,11 +111,11 @@ record FarArchive(
 
     @Override
     public StreamCheck check() {
-        throw Interim.needsTier(stream.name());
+        throw BeyondRedis.needsTier(stream.name());
     }
 
     @Override
     public ArchiveCopy copy(Position after) {
-        throw Interim.needsTier(stream.name());
+        throw BeyondRedis.needsTier(stream.name());
     }
 }

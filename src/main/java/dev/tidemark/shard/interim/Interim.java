@@ -10,10 +10,8 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.ChunkBuilder;
-import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.StreamEnd;
 import dev.tidemark.keeper.ArchivedState;
@@ -42,14 +40,6 @@ public final class Interim implements ArchivedState, RecordStore {
         this.table = table;
         this.reader = reader;
         this.admin = admin;
-    }
-
-    /** The answer to a request that needs the archive. */
-    public static Problem needsTier(StreamName stream) {
-        return new Problem(
-                Problem.Kind.UNAVAILABLE,
-                "the shard of stream '" + stream
-                        + "' has a new owner, which hasn't got the archive from object storage yet; try again soon");
     }
 
     /** A gate that needs no tier for the formats that the shard has already. */
@@ -89,10 +79,11 @@ public final class Interim implements ArchivedState, RecordStore {
                 .compose(above -> hidesLoss.result()
                                 || archived.once().isAfter(archived.watermark())
                                 || (!above.events().isEmpty()
-                                        && !follows(
+                                        && !BeyondRedis.follows(
                                                 archived.lastOrdinal(),
                                                 above.events().get(0)))
-                        ? Future.failedFuture(needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
+                        ? Future.failedFuture(
+                                BeyondRedis.needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
                         : Future.succeededFuture(archived));
     }
 
@@ -107,18 +98,13 @@ public final class Interim implements ArchivedState, RecordStore {
                 || (!Mint.isFence(key.lastGenerated()) && key.lastGenerated().isAfter(held));
     }
 
-    /** True if no event is missing between an ordinal and a later event. */
-    static boolean follows(long ordinal, Event next) {
-        OrdinalSet known = OrdinalSet.through(ordinal);
-        known.addAll(next.voided());
-        return known.through() + 1 >= next.ordinal();
-    }
-
     @Override
     public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
         List<StoredRequest> requests =
                 end(stream, table.of(stream.id())).stripes().get(stripe).requests();
-        return requests == null ? Future.failedFuture(needsTier(stream.name())) : Future.succeededFuture(requests);
+        return requests == null
+                ? Future.failedFuture(BeyondRedis.needsTier(stream.name()))
+                : Future.succeededFuture(requests);
     }
 
     /** Only a finish is known, and keepers look for nothing else. */

@@ -8,24 +8,26 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.StreamId;
-import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
-import dev.tidemark.stream.LiveStream;
+import dev.tidemark.shard.storage.OnDisk;
+import dev.tidemark.shard.storage.Storage;
+import dev.tidemark.shard.storage.WithTier;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -33,12 +35,9 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** The state of a single server, whose next start has the same data directory. A tier is only a copy, and may be away. */
 public final class LocalState implements ShardState {
-    /** Longest wait of a start for the first look at the tier. */
-    private static final long FIRST_LOOK_MS = 5_000;
 
     private final Vertx vertx;
     private final Found found;
@@ -60,15 +59,15 @@ public final class LocalState implements ShardState {
                 .compose(filled -> {
                     // Not earlier: the records know their folder, which the filling replaces.
                     StreamRecords records = new StreamRecords(data.archive(), machine.disk());
-                    Archive archive = OnDisk.archive(machine, options, data, steps);
+                    Archive archive = DiskStart.archive(machine, options, data, steps);
                     SharedFiles files = new SharedFiles(data, records, archive);
                     Future<Listed> listed = TierStart.onWorker(vertx, () -> {
-                        StreamRecords.Listing all = OnDisk.list(records, machine.clock());
+                        StreamRecords.Listing all = DiskStart.list(records, machine.clock());
                         SharedFiles.Opened young = files.open(
                                 all.streams(),
                                 Generation.random(machine.random()),
                                 options.young(),
-                                OnDisk.writer(vertx));
+                                DiskStart.writer(vertx));
                         young.queue().completeIndex();
                         return new Listed(young, files.without(all, young.queue()));
                     });
@@ -90,7 +89,7 @@ public final class LocalState implements ShardState {
                                         archive,
                                         null,
                                         Evidence.Claims.NONE,
-                                        new Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
+                                        new Found.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
                 .map(found -> new LocalState(vertx, found));
@@ -153,7 +152,7 @@ public final class LocalState implements ShardState {
                 .compose(isNew -> isNew
                         ? Future.succeededFuture(data)
                         : TierStart.onWorker(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data))
-                                .timeout(FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
+                                .timeout(WithTier.FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
                                 .recover(failure -> failure instanceof TimeoutException
                                         ? Future.succeededFuture(data)
                                         : Future.failedFuture(failure)));
@@ -175,8 +174,8 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public RecordStore records(RecordStore onDisk, Awake awake, @Nullable TierSync tier) {
-        return onDisk;
+    public IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams) {
+        return ids.stop(streams);
     }
 
     /** A tier and a backup get their marks with the first record that needs them. */
@@ -185,30 +184,8 @@ public final class LocalState implements ShardState {
         return formats;
     }
 
-    /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */
     @Override
-    public void removed(StreamId stream, int stripes, @Nullable TierSync tier) {
-        if (tier == null) {
-            found.records().remove(stream);
-        } else {
-            tier.purgeLater(stream, stripes);
-        }
-    }
-
-    @Override
-    public Future<Void> dropTombstone(StreamId stream, ArchiveStreamStore onDisk) {
-        return onDisk.dropTombstone(stream);
-    }
-
-    @Override
-    public Future<Void> keep(LiveStream stream, Position through, @Nullable TierSync tier) {
-        return Future.succeededFuture();
-    }
-
-    /** If the tier doesn't answer soon, clients are let in all the same. */
-    @Override
-    public Future<?> firstLook(TierSync tier) {
-        tier.tryStoreWithBeats();
-        return Future.any(tier.upload(), vertx.timer(FIRST_LOOK_MS));
+    public Storage storage(Storage.Ground ground) {
+        return ground.options().tier() == null ? new OnDisk(ground) : new WithTier(ground);
     }
 }

@@ -20,6 +20,9 @@ import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.interim.Interim;
 import dev.tidemark.shard.interim.Voucher;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.storage.FromRedis;
+import dev.tidemark.shard.storage.WithEnds;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
@@ -126,36 +129,30 @@ public final class TakeOver {
         claimed = claiming;
         return Succession.run(claiming, doubted)
                 .compose(steps::unlessStopping)
-                .compose(claims -> vertx.executeBlocking(() -> {
-                    StreamRecords records = new StreamRecords(data.archive(), machine.disk());
-                    if (claiming.interim != null) {
-                        return new ShardState.Found(
-                                data,
-                                claiming.live.result(),
-                                records,
-                                new StreamRecords.Listing(List.of(), List.of(), List.of(), List.of()),
-                                archive(data),
-                                null,
-                                claims,
-                                new ShardState.Young(SharedQueue.none(), List.of(), Set.of(), Position.ZERO));
-                    }
-                    ShardState.Young young = Objects.requireNonNull(claiming.young);
-                    return new ShardState.Found(
-                            data,
-                            claiming.live.result(),
-                            records,
-                            new SharedFiles(data, records, archive(data))
-                                    .without(OnDisk.list(records, machine.clock()), young.queue()),
-                            archive(data),
-                            claiming.owner.result(),
-                            claims,
-                            young);
-                }))
-                .map(found -> {
-                    Interim interim = claiming.interim;
-                    return new SharedState(
-                            vertx, found, interim == null ? formats : interim.gate(formats), epoch, interim);
-                });
+                .compose(claims -> vertx.executeBlocking(() -> state(data, claiming, claims, formats)));
+    }
+
+    private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
+        StreamRecords records = new StreamRecords(data.archive(), machine.disk());
+        LiveLogParts live = claiming.live.result();
+        Interim interim = claiming.interim;
+        if (interim != null) {
+            Found nothing = new Found(
+                    data,
+                    live,
+                    records,
+                    new StreamRecords.Listing(List.of(), List.of(), List.of(), List.of()),
+                    archive(data),
+                    null,
+                    claims,
+                    new Found.Young(SharedQueue.none(), List.of(), Set.of(), Position.ZERO));
+            return new ClusterState(vertx, nothing, interim.gate(formats), ground -> new FromRedis(ground, interim));
+        }
+        Found.Young young = Objects.requireNonNull(claiming.young);
+        StreamRecords.Listing folders = new SharedFiles(data, records, archive(data))
+                .without(DiskStart.list(records, machine.clock()), young.queue());
+        Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
+        return new ClusterState(vertx, found, formats, ground -> new WithEnds(ground, epoch));
     }
 
     /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */
@@ -174,7 +171,7 @@ public final class TakeOver {
 
     private SharedFiles.Opened queue(DataDirectory data) throws IOException {
         return new SharedFiles(data, new StreamRecords(data.archive(), machine.disk()), archive(data))
-                .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), OnDisk.writer(vertx));
+                .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), DiskStart.writer(vertx));
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
@@ -183,7 +180,7 @@ public final class TakeOver {
     }
 
     private Archive archive(DataDirectory data) {
-        Archive same = Objects.requireNonNullElseGet(archive, () -> OnDisk.archive(machine, options, data, steps));
+        Archive same = Objects.requireNonNullElseGet(archive, () -> DiskStart.archive(machine, options, data, steps));
         archive = same;
         return same;
     }
@@ -229,7 +226,7 @@ public final class TakeOver {
         private volatile Future<TierOwner> owner = notAsked();
         private volatile String seen = "";
         private volatile @Nullable StopMark mark;
-        private volatile ShardState.@Nullable Young young;
+        private volatile Found.@Nullable Young young;
 
         private final boolean doubted;
         private volatile Future<Boolean> vouched = notAsked();
@@ -400,7 +397,7 @@ public final class TakeOver {
     }
 
     /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
-    private ShardState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
+    private Found.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
@@ -421,6 +418,6 @@ public final class TakeOver {
         Set<Generation> registered = Stream.concat(shared.own().stream(), known.all().stream())
                 .map(record -> record.id().generation())
                 .collect(Collectors.toSet());
-        return new ShardState.Young(shared.queue(), shared.own(), registered, queue.newest());
+        return new Found.Young(shared.queue(), shared.own(), registered, queue.newest());
     }
 }

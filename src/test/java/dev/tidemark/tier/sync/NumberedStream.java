@@ -11,7 +11,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.FakeAcknowledged;
-import dev.tidemark.shard.LastFoldRules;
+import dev.tidemark.shard.storage.LastFold;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StripeSnapshot;
@@ -57,7 +57,7 @@ public final class NumberedStream implements LiveStream {
         case "streams" -> List.of(this);
         case "source" -> source;
         case "sharedQueue" -> Optional.empty();
-        case "hasAllAcknowledged" -> LastFoldRules.hasAll(this, count(), acknowledged);
+        case "hasAllAcknowledged" -> LastFold.hasAll(this, count(), acknowledged);
         default -> throw new AssertionError("a numbered stream has no " + question);
     });
 

@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The steps of a start on the data directory that both kinds of state take. They block. */
-final class OnDisk {
-    private static final Logger LOG = LoggerFactory.getLogger(OnDisk.class);
+final class DiskStart {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskStart.class);
 
     /** The shards of a node share these threads. */
     private static final int WRITERS = 4;
 
-    private OnDisk() {}
+    private DiskStart() {}
 
     static StreamRecords.Listing list(StreamRecords records, Clock clock) {
         long startNs = clock.monotonicNs();

@@ -1,12 +1,7 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.event.id.Position;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Workers;
-import dev.tidemark.shard.interim.Interim;
-import dev.tidemark.stream.FoldStatus;
-import dev.tidemark.stream.Folds;
-import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -14,13 +9,12 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The things that an interim owner has in the place of the fold and the tier. Any thread. */
-public final class InterimParts implements Folds, Workers {
+/** An interim owner's wait for the archives: its state for health, and the reads that are held meanwhile. Any thread. */
+public final class TierWait implements Workers {
 
     /** Longest time for which a read waits for the next owner. */
     private static final long HOLD_MS = 5_000;
 
-    final Interim interim;
     private final Vertx vertx;
     private final CallerContext callers;
 
@@ -30,9 +24,8 @@ public final class InterimParts implements Folds, Workers {
     /** The last failure of the tier; empty if there is none. */
     private volatile String trouble = "";
 
-    InterimParts(Vertx vertx, Interim interim) {
+    public TierWait(Vertx vertx) {
         this.vertx = vertx;
-        this.interim = interim;
         callers = CallerContext.of(vertx);
     }
 
@@ -75,27 +68,5 @@ public final class InterimParts implements Folds, Workers {
 
     void release() {
         held.forEach(Promise::tryComplete);
-    }
-
-    // ---- retention waits for its folds as long as this owner lasts
-
-    @Override
-    public Future<Position> fold(LiveStream stream) {
-        return Promise.<Position>promise().future();
-    }
-
-    @Override
-    public Future<Position> foldAll(LiveStream stream) {
-        return fold(stream);
-    }
-
-    @Override
-    public Future<Position> prune(LiveStream stream, Position olderThan, long bytesMax) {
-        return Future.succeededFuture(Position.MAX);
-    }
-
-    @Override
-    public FoldStatus status(LiveStream stream) {
-        return FoldStatus.NONE;
     }
 }

@@ -1,4 +1,4 @@
-package dev.tidemark.shard.state;
+package dev.tidemark.shard.storage;
 
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
@@ -6,44 +6,44 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
-import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.function.BiConsumer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the descriptions of a shard's streams. The next owner never sees this disk, so each change is in Redis first, where
- * {@link TakeOver} finds it. An old owner can't write there, and so changes nothing. Any thread.
+ * Stores the records of a cluster's streams. The next owner never sees this disk, so each change is in Redis first, where
+ * a take-over finds it. An old owner can't write there, and so changes nothing. Any thread.
  */
-final class SharedStreamStore implements RecordStore {
+final class RedisRecords implements RecordStore {
     private static final long RETRY_MS = 200;
 
     private final Vertx vertx;
     private final RecordStore local;
-    private final ShardState.Awake awake;
     private final LiveLog liveLog;
-    private final @Nullable TierSync tier;
-    private final BiConsumer<StreamId, String> onBuried;
+    private final Supplier<StreamDirectory> streams;
+    private final BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval;
 
-    /** @param onBuried is told of each tombstone that counts, with its text */
-    SharedStreamStore(
-            Vertx vertx,
+    /** The texts of the tombstones that this owner has given to Redis, until the tier has nothing of their streams. */
+    private final Map<StreamId, String> tombstones = new ConcurrentHashMap<>();
+
+    /** @param afterRemoval adds the tier's part to the removal of a stream from this node */
+    RedisRecords(
+            Storage.Ground ground,
             RecordStore local,
-            ShardState.Awake awake,
-            LiveLog liveLog,
-            @Nullable TierSync tier,
-            BiConsumer<StreamId, String> onBuried) {
-        this.onBuried = onBuried;
-        this.vertx = vertx;
+            Supplier<StreamDirectory> streams,
+            BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval) {
+        vertx = ground.vertx();
+        liveLog = ground.liveLog();
         this.local = local;
-        this.awake = awake;
-        this.liveLog = liveLog;
-        this.tier = tier;
+        this.streams = streams;
+        this.afterRemoval = afterRemoval;
     }
 
     @Override
@@ -53,10 +53,11 @@ final class SharedStreamStore implements RecordStore {
 
     @Override
     public Future<Void> replace(StreamRecord record) {
-        return awake.during(
-                record.id(),
-                () -> written(() -> liveLog.register(record.id(), RecordText.description(record)), false)
-                        .compose(registered -> local.replace(record)));
+        return streams.get()
+                .whileOpen(
+                        record.id(),
+                        () -> written(() -> liveLog.register(record.id(), RecordText.description(record)), false)
+                                .compose(registered -> local.replace(record)));
     }
 
     @Override
@@ -71,18 +72,24 @@ final class SharedStreamStore implements RecordStore {
                 .compose(buried -> local.bury(record)
                         .recover(failure -> written(() -> liveLog.dropTombstone(record.id()), true)
                                 .compose(undone -> Future.failedFuture(failure))))
-                .onSuccess(buried -> onBuried.accept(record.id(), text));
+                .onSuccess(buried -> tombstones.put(record.id(), text));
     }
 
     @Override
     public Future<Void> remove(StreamRecord record) {
-        TierSync tier = this.tier;
-        // An interim owner leaves the tier to the next one, which finds the tombstone in Redis.
-        return tier == null
-                ? local.remove(record)
-                : local.remove(record)
-                        .onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
-                        .compose(removed -> tier.bury(record.id()));
+        return afterRemoval.apply(record, local.remove(record));
+    }
+
+    /** Stores this owner's tombstones once more. One that is dropped meanwhile may stay, and the next owner drops it again. */
+    Future<?> buryAgain() {
+        return Future.join(tombstones.entrySet().stream()
+                .map(one -> liveLog.bury(one.getKey(), one.getValue()))
+                .toList());
+    }
+
+    Future<Void> dropTombstone(StreamId stream) {
+        tombstones.remove(stream);
+        return liveLog.dropTombstone(stream);
     }
 
     /**

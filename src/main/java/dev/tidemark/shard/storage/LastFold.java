@@ -1,4 +1,4 @@
-package dev.tidemark.shard;
+package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.event.id.StripeId;
@@ -9,7 +9,8 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.shard.state.ShardState;
+import dev.tidemark.shard.ShardIds;
+import dev.tidemark.shard.state.Found;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierStop;
@@ -20,16 +21,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last fold of a shard that takes no more appends, and its last uploads. Logs which events stay only in Redis: an operator must know that. */
-final class LastFold {
+/** The last fold of a shard that takes no more appends. Logs which events stay only in Redis: an operator must know that. */
+public final class LastFold {
     private static final Logger LOG = LoggerFactory.getLogger(LastFold.class);
     /** Longest wait for the answers to appends under way. */
     private static final long QUIET_NS = 2_000_000_000L;
@@ -41,101 +40,44 @@ final class LastFold {
 
     private final Vertx vertx;
     private final Clock clock;
-    private final ShardState.Found found;
+    private final Found found;
     private final Collection<KeeperStream> streams;
     private final KeeperGroup keepers;
     private final FoldWorkers fold;
     private final StreamStore store;
     private final ShardIds ids;
-    private final @Nullable TierStop tier;
-
-    private volatile boolean hasRun;
-    /** True once nothing is left to fold in a shard whose start has ended well. */
-    private volatile boolean allFolded;
 
     /** Closed streams that may have events only in Redis. Any thread. */
     private final Set<String> unchecked = new ConcurrentSkipListSet<>();
 
-    /**
-     * @param streams a live view
-     * @param tier null if there is none
-     */
-    LastFold(
-            Vertx vertx,
-            ShardState.Found found,
-            Collection<KeeperStream> streams,
-            KeeperGroup keepers,
-            FoldWorkers fold,
-            StreamStore store,
-            ShardIds ids,
-            @Nullable TierStop tier,
-            Clock clock) {
-        this.vertx = vertx;
-        this.found = found;
+    /** @param streams a live view */
+    LastFold(Storage.Ground ground, Collection<KeeperStream> streams, FoldWorkers fold, StreamStore store) {
+        vertx = ground.vertx();
+        clock = ground.clock();
+        found = ground.found();
+        keepers = ground.keepers();
+        ids = ground.ids();
         this.streams = streams;
-        this.keepers = keepers;
         this.fold = fold;
         this.store = store;
-        this.ids = ids;
-        this.tier = tier;
-        this.clock = clock;
     }
 
-    void shardHasRun() {
-        hasRun = true;
+    /** Folds every stream that was used. True if that has left nothing. */
+    Future<Boolean> ofOpenStreams(long timeoutMs) {
+        return outcome(foldOpen(), timeoutMs);
     }
 
-    /**
-     * Waits for appends under way, then folds every stream that was used, and copies the rest to the tier.
-     *
-     * @param timeoutMs longest time for the folds and uploads
-     */
-    Future<?> run(long timeoutMs) {
-        return quiet(clock.monotonicNs() + QUIET_NS)
-                .compose(quiet -> {
-                    Future<Boolean> folded = foldAll(timeoutMs);
-                    return tier == null
-                            ? folded
-                            : tier.copyRest(folded, timeoutMs).transform(copied -> folded);
-                })
-                .onSuccess(all -> allFolded = all && hasRun);
+    /** The same for the closed streams too. */
+    Future<Boolean> ofAllStreams(long timeoutMs) {
+        return outcome(Future.join(foldOpen(), foldClosed()), timeoutMs);
     }
 
-    /**
-     * Closes the archives, once keepers and folds have ended. If {@link #run} has left nothing, writes down that the shard stopped in order:
-     * on its disk, and in the tier, so that a start from there announces no loss.
-     */
-    Future<?> writeDown() {
-        return vertx.executeBlocking(Executors.callable(() -> {
-                    found.archive().end();
-                    if (allFolded) {
-                        ids.writeStop(streams);
-                    }
-                }))
-                .compose(written -> tier == null
-                        ? Future.succeededFuture()
-                        : tier.leaveMark(found.data().reservation()));
-    }
-
-    /** True if {@link #run} has ended so well that {@link #writeDown} may leave a mark in the tier. */
-    boolean mayLeaveMark() {
-        return allFolded && tier != null && tier.hasCopied();
-    }
-
-    void leaveNoMark() {
-        allFolded = false;
-    }
-
-    boolean hasLeftMark() {
-        return tier != null && tier.hasLeftMark();
-    }
-
-    /** True if the archive accounts for every event that is known to be acknowledged. Events in an acceptance window are only in Redis. */
-    boolean hasAllAcknowledged(LiveStream stream) {
+    private boolean hasAllAcknowledged(LiveStream stream) {
         return hasAll(stream, store.archive(stream.id()).count(), ids.ids.acknowledged());
     }
 
-    static boolean hasAll(LiveStream stream, ArchiveCount count, LastAcknowledged last) {
+    /** True if the archive accounts for every event that is known to be acknowledged. Events in an acceptance window are only in Redis. */
+    public static boolean hasAll(LiveStream stream, ArchiveCount count, LastAcknowledged last) {
         return stream.id().generation().isAdopted()
                 || IntStream.range(0, stream.stripes())
                         .allMatch(stripe ->
@@ -144,13 +86,16 @@ final class LastFold {
     }
 
     /** True if folded streams leave nothing open. A loss that no event follows isn't archived, so the next start must look for it again. */
-    static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
+    public static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
         return folded.stream().noneMatch(LiveStream::hasLossAtEnd);
     }
 
-    private Future<Boolean> foldAll(long timeoutMs) {
-        return Future.join(Future.join(unfolded().stream().map(this::fold).toList()), foldClosed())
-                .timeout(timeoutMs, TimeUnit.MILLISECONDS)
+    private Future<?> foldOpen() {
+        return Future.join(unfolded().stream().map(this::fold).toList());
+    }
+
+    private Future<Boolean> outcome(Future<?> folds, long timeoutMs) {
+        return folds.timeout(timeoutMs, TimeUnit.MILLISECONDS)
                 .map(folded -> mayStopInOrder(streams))
                 .otherwise(failure -> {
                     if (failure instanceof TimeoutException) {
@@ -168,9 +113,6 @@ final class LastFold {
      */
     private Future<Void> foldClosed() {
         Future<Void> done = Future.succeededFuture();
-        if (tier == null) {
-            return done;
-        }
         List<LiveStream> closed = new ArrayList<>(streams);
         closed.removeIf(
                 stream -> stream.snapshot().isOpen() || stream.id().generation().isAdopted());
@@ -199,6 +141,11 @@ final class LastFold {
     private boolean differs(LiveStream stream, LiveLogState live) {
         int order = live.lastGenerated().compareTo(store.archive(stream.id()).watermark());
         return order > 0 || (order < 0 && !ids.ids.isAllFolded());
+    }
+
+    /** Waits for the appends under way. */
+    Future<Void> quiet() {
+        return quiet(clock.monotonicNs() + QUIET_NS);
     }
 
     private Future<Void> quiet(long untilNs) {

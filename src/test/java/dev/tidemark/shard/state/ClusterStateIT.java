@@ -10,7 +10,7 @@ import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
 
 /** Each owner has a new data directory. */
-class SharedStateIT extends ShardStateContract {
+class ClusterStateIT extends ShardStateContract {
     @Override
     ShardOptions options(ShardSettings settings, long owner) {
         return settings.ofNode(0, owner);

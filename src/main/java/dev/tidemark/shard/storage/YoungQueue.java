@@ -1,4 +1,4 @@
-package dev.tidemark.shard;
+package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.shared.SharedFiles;
@@ -13,20 +13,15 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.fold.ArchiveStreamStore;
-import dev.tidemark.fold.FoldWorkers;
-import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.IdleStreams;
-import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.keeper.Keepers;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifeRound;
-import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
-import dev.tidemark.shard.interim.EndTable;
-import dev.tidemark.shard.state.ShardState;
-import dev.tidemark.stream.LiveStream;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.ShardIds;
+import dev.tidemark.shard.state.Found;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.owner.TierUpload;
 import io.vertx.core.Future;
@@ -34,33 +29,33 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts together what a shard needs for its young streams: their rest, their copy in the tier, and the upkeep of their queue. Any thread. */
-final class YoungParts implements IdleStreams.Keys {
-    private static final Logger LOG = LoggerFactory.getLogger(YoungParts.class);
+/** The shared queue in a running shard: the rest of its streams, its upkeep, and its copy in the tier. Any thread. */
+final class YoungQueue {
+    private static final Logger LOG = LoggerFactory.getLogger(YoungQueue.class);
     private static final StreamSettings QUEUE = StreamSettings.DEFAULT.with(SharedFiles.SETTINGS);
 
-    private final ShardState.Found found;
+    private static final long BEAT_MS = 500;
+
+    private final Storage.Ground ground;
+    private final Found found;
     private final SharedQueue queue;
     private final LiveLog liveLog;
-    private final Function<KeeperStream, Future<Void>> rests;
+
     /** Null if there is no queue. */
     private final @Nullable StreamId queueId;
 
     private volatile @Nullable IdleStreams idle;
-    private volatile BooleanSupplier isReserved = () -> false;
+
     private volatile boolean isRegistered;
 
-    /** @param rests comes before a stream loses its keys */
-    YoungParts(ShardState.Found found, Function<KeeperStream, Future<Void>> rests) {
-        this.rests = rests;
-        this.found = found;
+    YoungQueue(Storage.Ground ground) {
+        this.ground = ground;
+        found = ground.found();
         queue = found.young().queue();
         liveLog = found.live().liveLog();
         queueId = found.young().own().stream().map(StreamRecord::id).findFirst().orElse(null);
@@ -75,23 +70,18 @@ final class YoungParts implements IdleStreams.Keys {
         return queueId != null;
     }
 
-    /** Number of idle streams. */
-    int idleCount() {
-        IdleStreams known = idle;
-        return known == null ? 0 : known.count();
-    }
-
     // ---- start
 
     /** Adds the young streams to a directory. Those that the previous process may have had open are awake, so that their rest is folded. */
-    void addTo(StreamDirectory directory, ArchiveStreamStore folders, ShardIds ids) {
+    void addTo(StreamDirectory directory, ArchiveStreamStore folders, StreamKeys keys) {
         if (!exist()) {
             return;
         }
-        IdleStreams all = IdleStreams.of(directory, queue, this, ids.ids);
+        ShardIds ids = ground.ids();
+        IdleStreams all = IdleStreams.of(directory, queue, keys, ids.ids);
         idle = all;
         LOG.info("streams in the shared queue: {}", all.count());
-        isReserved = () -> ids.ids.highMs() > 0;
+
         Set<Generation> registered = found.young().registered();
         for (StreamRecord stream :
                 queue.streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
@@ -103,126 +93,88 @@ final class YoungParts implements IdleStreams.Keys {
         });
     }
 
-    /** Adds the idle streams of an interim owner. Those that wake stay awake. */
-    void addTo(StreamDirectory directory, EndTable table, ShardIds ids) {
-        idle = IdleStreams.of(directory, table, this, ids.ids);
-    }
-
-    /** The parts of the shard that the rest of streams needs. */
-    record Around(
-            StreamDirectory streams,
-            Keepers keepers,
-            FoldWorkers fold,
-            StreamStore store,
-            SafeMark trimmable,
-            LifeRound lives) {}
-
     /** Lets streams become idle, and gives the end of that. */
-    Runnable beginRest(Around shard, long idleMs, EventLoop loop, Clock clock) {
+    Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifeRound lives, EventLoop loop) {
         IdleStreams all = idle;
-        if (all == null || !exist()) {
+        if (all == null) {
             return () -> {};
         }
-        IdleRound round = new IdleRound(all, shard.keepers, new ForRest(shard), idleMs, loop, clock);
+        IdleRound round = new IdleRound(
+                all, ground.keepers(), archives, ground.options().keeperLimits().idleMs(), loop, ground.clock());
         all.watch(round::changed);
-        all.watch(shard.lives::changed);
-        shard.lives.watchAlways();
-        shard.streams.view().forEach(round::changed);
+        all.watch(lives::changed);
+        lives.watchAlways();
+        streams.view().forEach(round::changed);
         round.start();
         return round::stop;
     }
 
-    private final class ForRest implements IdleRound.Archives {
-        private final Around shard;
-
-        ForRest(Around shard) {
-            this.shard = shard;
-        }
-
-        @Override
-        public Future<Position> foldAll(LiveStream stream) {
-            return shard.fold.foldAll(stream);
-        }
-
-        @Override
-        public Future<Void> prepare(LiveStream stream, Position lostThrough) {
-            return shard.store.rest(stream.id(), lostThrough);
-        }
-
-        @Override
-        public boolean hasForGood(LiveStream stream) {
-            StreamId id = stream.id();
-            return queue.isIndexed(id)
-                    && !queue.hasLost(id)
-                    && queue.isCopied(id, shard.trimmable.of(Objects.requireNonNull(queueId)));
-        }
-
-        @Override
-        public Position watermark(LiveStream stream) {
-            return shard.store.archive(stream.id()).watermark();
-        }
-
-        @Override
-        public void forget(LiveStream stream) {
-            shard.store.forget(stream);
-        }
+    /** See {@link IdleRound.Archives#hasForGood}. */
+    boolean hasForGood(StreamId id, SafeMark copied) {
+        return queue.isIndexed(id)
+                && !queue.hasLost(id)
+                && queue.isCopied(id, copied.of(Objects.requireNonNull(queueId)));
     }
 
-    @Override
-    public Future<Void> wake(StreamRecord stream, Position watermark) {
-        return liveLog.wake(stream.id(), RecordText.description(stream), watermark);
-    }
+    // ---- upkeep
 
-    @Override
-    public Future<Void> register(StreamRecord stream) {
-        return liveLog.register(stream.id(), RecordText.description(stream));
-    }
-
-    @Override
-    public Future<Void> rest(KeeperStream stream, Position watermark) {
-        return rests.apply(stream).compose(noted -> liveLog.rest(stream.id(), watermark));
+    /** @param prunable nothing above this mark leaves the queue */
+    void beginUpkeep(SafeMark prunable) {
+        if (!exist()) {
+            return;
+        }
+        BackgroundWork work = ground.work();
+        work.every(BackgroundWork.SELDOM_MS, "new streams still get folders", () -> admit(ground.formats()));
+        work.onWorker(this::planAll).onFailure(failure -> LOG.error("the times of idle streams aren't known", failure));
+        work.every(
+                BEAT_MS,
+                "the shared queue can't be tended",
+                () -> work.untilDone(() -> tend(prunable, ground.disk().spareBytes())));
+        work.every(BEAT_MS, "the shared queue can't be named in Redis", this::register);
+        Callable<?> looking = () -> {
+            look();
+            return queue;
+        };
+        work.every(
+                BackgroundWork.SELDOM_MS,
+                "the shared queue can't be looked at",
+                () -> work.awaited(ground.vertx().executeBlocking(looking, false)));
     }
 
     /**
      * Names the queue in Redis, once in a process. A start that misses this entry knows that Redis has lost data. So it waits for the
      * reservation, which passes the doubts of this start on.
      */
-    Future<?> register() {
+    private Future<?> register() {
         StreamRecord own = found.young().own().get(0);
-        return isRegistered || !isReserved.getAsBoolean()
+        return isRegistered || ground.ids().ids.highMs() <= 0
                 ? Future.succeededFuture()
                 : liveLog.register(own.id(), RecordText.description(own))
                         .onSuccess(named -> isRegistered = true)
                         .otherwiseEmpty();
     }
 
-    /** See {@link IdleStreams#whileOpen}. */
-    Future<Void> whileOpen(StreamId stream, Supplier<Future<Void>> change) {
-        IdleStreams known = idle;
-        return known == null ? change.get() : known.whileOpen(stream, change);
-    }
-
     /** Lets the queue of a cluster's shard take streams, once all nodes know its format. */
-    Future<?> admit(FormatGate formats) {
+    private Future<?> admit(FormatGate formats) {
         return queue.isAdmitted()
                 ? Future.succeededFuture()
                 : formats.begin(StoredFormat.SHARED_QUEUE).onSuccess(begun -> queue.admit(true));
     }
 
-    // ---- upkeep; these calls block
+    // ---- upkeep that blocks
 
-    void planAll() {
+    private void planAll() {
         queue.sortNames();
         Objects.requireNonNull(idle).planAll();
     }
 
     /** See {@link SharedQueue#tend}. */
-    boolean tend(SafeMark prunable, long spareBytes) {
+    private boolean tend(SafeMark prunable, long spareBytes) {
         return queue.tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
     }
 
     /** Looks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
-    void look() throws IOException {
+    private void look() throws IOException {
         for (StreamRecord own : found.young().own()) {
             if (!queue.cut().equals(Position.ZERO)) {
                 SharedFiles.removeAside(

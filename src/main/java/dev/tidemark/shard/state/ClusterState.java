@@ -1,0 +1,43 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.shard.storage.Storage;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Collection;
+import java.util.function.Function;
+
+/**
+ * The state of a cluster's shard, from a {@link TakeOver}. Its disk goes with its node, so the reservation of ids is kept in Redis.
+ *
+ * @param formats the gate of the whole cluster, because each node may be the next owner
+ */
+record ClusterState(Vertx vertx, Found found, FormatGate formats, Function<Storage.Ground, Storage> kind)
+        implements ShardState {
+    @Override
+    public Storage storage(Storage.Ground ground) {
+        return kind.apply(ground);
+    }
+
+    /** Asks Redis, which may have failed over since the start. */
+    @Override
+    public Future<String> redisRunId() {
+        return found.live().liveLog().facts().map(RedisFacts::runId);
+    }
+
+    @Override
+    public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
+        return vertx.executeBlocking(found.data().reservation()::text)
+                .compose(found.live().liveLog()::reserve);
+    }
+
+    /** The shard may go on at a machine whose clock is behind. */
+    @Override
+    public IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams) {
+        return ids.handOver(streams);
+    }
+}

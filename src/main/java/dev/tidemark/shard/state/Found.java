@@ -1,0 +1,48 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.tier.TierOwner;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The things that the previous owner has left, now ours.
+ *
+ * @param tierOwner our claim to the tier; null if the first upload makes it
+ * @param claims the claims of earlier owners
+ */
+public record Found(
+        DataDirectory data,
+        LiveLogParts live,
+        StreamRecords records,
+        StreamRecords.Listing listing,
+        Archive archive,
+        @Nullable TierOwner tierOwner,
+        Evidence.Claims claims,
+        Young young) {
+    /**
+     * The streams without folders.
+     *
+     * @param own the records of the queue's two folders, that of its entries first; empty if there is no queue
+     * @param registered the generations of the young streams that Redis names, and that of the queue if Redis names it
+     * @param newest their newest event, if they came from another machine; else {@link Position#ZERO}
+     */
+    public record Young(SharedQueue queue, List<StreamRecord> own, Set<Generation> registered, Position newest) {
+        /** True if there are young streams, and Redis has lost its data since the last start. */
+        public boolean areForgotten() {
+            return exist() && !registered.contains(own.get(0).id().generation());
+        }
+
+        public boolean exist() {
+            return !queue.isEmpty();
+        }
+    }
+}

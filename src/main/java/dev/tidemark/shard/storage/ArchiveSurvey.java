@@ -1,0 +1,117 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.fold.Orphans;
+import dev.tidemark.fold.StreamStore;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.stream.Folds;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Looks after the streams that nobody uses: notices missing files, and has the events folded that dead processes left in Redis. One event loop. */
+final class ArchiveSurvey implements Orphans.Ports {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiveSurvey.class);
+
+    /** Number of archives that are looked at before a pause. */
+    private static final int SURVEYED_AT_ONCE = 64;
+
+    private static final long SURVEY_PAUSE_MS = 20;
+    /** Time in which the first clients have their streams opened before those of dead processes are folded. */
+    private static final long ORPHANS_MS = 2_000;
+
+    private final Storage.Ground ground;
+    private final StreamStore store;
+    private final Folds fold;
+    private final RetentionVerticle retention;
+
+    ArchiveSurvey(Storage.Ground ground, StreamStore store, Folds fold, RetentionVerticle retention) {
+        this.ground = ground;
+        this.store = store;
+        this.fold = fold;
+        this.retention = retention;
+    }
+
+    /** @param streams a live view */
+    void begin(Collection<? extends LiveStream> streams) {
+        ground.work()
+                .every(
+                        BackgroundWork.SELDOM_MS,
+                        "the archives can't be looked at",
+                        () -> survey(new ArrayDeque<>(streams)))
+                .onSuccess(surveyed -> tellOfMissingFiles());
+        List<LiveStream> known = List.copyOf(streams);
+        Orphans orphans = new Orphans(ground.liveLog(), ground.liveLog(), this, ground.clock());
+        ground.vertx().setTimer(ORPHANS_MS, timer -> orphans.lookAt(known));
+    }
+
+    /**
+     * Looks at the folders of all archives, some at a time, so that a removed file is noticed even if nobody reads. A stream that has lost
+     * files, or whose folds fail, is folded: that finds out what is left, or whether all is well again.
+     */
+    private Future<?> survey(Deque<LiveStream> left) {
+        if (left.isEmpty() || isStopping()) {
+            return Future.succeededFuture();
+        }
+        List<LiveStream> some = Stream.generate(left::remove)
+                .limit(Math.min(left.size(), SURVEYED_AT_ONCE))
+                .toList();
+        return ground.work()
+                .onWorker(() -> some.forEach(this::look))
+                .compose(looked -> ground.vertx().timer(SURVEY_PAUSE_MS))
+                .compose(passed -> survey(left));
+    }
+
+    private void look(LiveStream stream) {
+        if (isStopping()) {
+            return;
+        }
+        boolean lost = false;
+        try {
+            lost = store.look(stream.id());
+        } catch (ArchiveException e) {
+            LOG.warn("{}", e.getMessage());
+        }
+        if (lost || fold.status(stream).isFailing()) {
+            fold.fold(stream).onFailure(failure -> LOG.debug("{}", failure.getMessage()));
+        }
+    }
+
+    private void tellOfMissingFiles() {
+        int count = ground.found().archive().troubles().all().size();
+        if (count > 0) {
+            LOG.warn(
+                    "{} files of archives are missing or damaged: the rest is served, readers are told of the gaps",
+                    count);
+        }
+    }
+
+    // ---- for events that dead processes left in Redis
+
+    @Override
+    public Future<?> fold(LiveStream stream) {
+        return fold.fold(stream);
+    }
+
+    @Override
+    public void foldIn(LiveStream stream, long delayMs) {
+        retention.lookIn(stream, delayMs);
+    }
+
+    @Override
+    public Future<?> pause(long ms) {
+        return ground.vertx().timer(ms);
+    }
+
+    @Override
+    public boolean isStopping() {
+        return ground.work().isStopping();
+    }
+}

@@ -1,0 +1,319 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.fold.FoldFigures;
+import dev.tidemark.fold.FoldPorts;
+import dev.tidemark.fold.FoldWorkers;
+import dev.tidemark.fold.StreamStore;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.JournalDirectory;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.livelog.process.ChildRedis;
+import dev.tidemark.livelog.process.Scrubbing;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.IdleRound;
+import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.state.Found;
+import dev.tidemark.stream.Folds;
+import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import io.vertx.core.Future;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The storage of a single server: the fold, and archives in the data directory. A folded event is kept. */
+public class OnDisk implements Storage {
+    private static final Logger LOG = LoggerFactory.getLogger(OnDisk.class);
+    private static final long AUDIT_BEAT_MS = 500;
+
+    final Ground ground;
+    final YoungQueue young;
+    final FoldWorkers fold;
+    final ArchiveStreamStore folders;
+    private final StreamStore store;
+
+    /** Null unless Redis is our own. */
+    private final @Nullable Scrubbing scrubbing;
+
+    // Null until they are attached.
+    private volatile @Nullable StreamDirectory streams;
+    private volatile @Nullable RetentionVerticle retention;
+
+    private volatile boolean hasRun;
+
+    /** True once nothing is left to fold in a shard whose start has ended well. */
+    volatile boolean stopsInOrder;
+
+    public OnDisk(Ground ground) {
+        this.ground = ground;
+        Found found = ground.found();
+        ManagedLiveLog managed = ground.managed();
+        CallerContext callers = CallerContext.of(ground.vertx());
+        young = new YoungQueue(ground);
+        FoldPorts ports = new FoldPorts(
+                ground.keepers(),
+                managed,
+                managed,
+                this::archive,
+                ground.pressure(),
+                stream -> rules().trimmable().of(stream),
+                stream -> rules().prunable().of(stream),
+                ground.clock());
+        fold = FoldWorkers.over(ports, callers, foldLanes());
+        folders = new ArchiveStreamStore(
+                found.archive(), found.records(), managed, fold, ground.ids()::creating, this::removed);
+        store = new StreamStore(young.queue(), folders, managed, fold, this::leftRedis, callers);
+        ChildRedis child = found.live().child();
+        scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
+    }
+
+    /**
+     * A small fold mostly waits for the disk, so several lanes help even on one core. A single server with a shared queue has more, because
+     * all its lanes wait for one force. Each lane may hold some slices, so a small heap has fewer.
+     */
+    private int foldLanes() {
+        long heapBytes = ground.machine().heapBytes();
+        long lanes = young.exist() && ground.options().shards() == 1
+                ? Math.min(16, heapBytes / (64 << 20))
+                : Math.min(4, heapBytes / (128 << 20));
+        return Math.toIntExact(Math.max(2, lanes));
+    }
+
+    final StreamDirectory streams() {
+        return Objects.requireNonNull(streams);
+    }
+
+    final RetentionVerticle retention() {
+        return Objects.requireNonNull(retention);
+    }
+
+    // ---- the rules that a tier or a cluster changes
+
+    /** Completes when folded events count as archived for clients. */
+    Future<Void> keepFolded(LiveStream stream, Position through) {
+        return Future.succeededFuture();
+    }
+
+    /** The mark that must have passed a young stream before the stream becomes idle. */
+    SafeMark copied() {
+        return SafeMark.NOT_NEEDED;
+    }
+
+    /** The mark up to which the shared queue and the journals may drop events. */
+    SafeMark prunable() {
+        return SafeMark.NOT_NEEDED;
+    }
+
+    /** Comes before an idle stream loses its keys. */
+    Future<Void> beforeRest(KeeperStream stream) {
+        return Future.succeededFuture();
+    }
+
+    /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
+    void settleTombstone(StreamId stream, int stripes) {
+        ground.found().records().remove(stream);
+    }
+
+    /** Does the folds of a stop. True if they have left nothing. */
+    Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+        return last.ofOpenStreams(timeoutMs);
+    }
+
+    // ---- ports
+
+    @Override
+    public ArchivedState archived() {
+        return fold;
+    }
+
+    @Override
+    public RecordStore records() {
+        return store;
+    }
+
+    @Override
+    public KeyNote.Store keyNotes() {
+        return store;
+    }
+
+    @Override
+    public Folds folds() {
+        return fold;
+    }
+
+    @Override
+    public FoldFigures foldFigures() {
+        return fold.figures;
+    }
+
+    @Override
+    public ArchiveAppender archive(StreamId stream) {
+        return store.archive(stream);
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return archive(stream.id());
+    }
+
+    @Override
+    public Workers farWorkers(Workers near) {
+        return near;
+    }
+
+    // ---- start
+
+    @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        this.streams = streams;
+        this.retention = retention;
+        StreamRecords.Listing listing = ground.found().listing();
+        listing.absent().forEach(ground.found().archive()::isAbsent);
+        Stream.concat(listing.streams().stream(), listing.absent().stream())
+                .map(catalog::found)
+                .forEach(entry -> {
+                    folders.found(entry);
+                    streams.found(entry);
+                });
+        young.addTo(streams, folders, new StreamKeys(ground.liveLog(), this::beforeRest));
+    }
+
+    @Override
+    public Future<Void> deploy(Consumer<String> deployed) {
+        return fold.deploy(ground.vertx(), deployed);
+    }
+
+    @Override
+    public Runnable beginRest(LifeRound lives, EventLoop loop) {
+        return young.beginRest(streams(), new ForRest(), lives, loop);
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        BackgroundWork work = ground.work();
+        Found found = ground.found();
+        work.every(AUDIT_BEAT_MS, "streams can't be audited", audits::beat);
+        work.every(
+                ground.options().keeperLimits().idleMs(),
+                "the files of unused streams can't be closed",
+                () -> work.onWorker(found.archive()::closeUnused));
+        new ArchiveSurvey(ground, store, fold, retention()).begin(streams().view());
+        if (scrubbing != null) {
+            work.every(BackgroundWork.OFTEN_MS, "deleted streams can't be removed from Redis's files", scrubbing::look);
+        }
+        for (StreamRecord deleted : found.listing().unfinished()) {
+            store.finish(deleted)
+                    .onFailure(failure ->
+                            LOG.error("the removal of {} isn't finished: {}", deleted.id(), failure.getMessage()));
+        }
+        JournalDirectory journals = new JournalDirectory(streams());
+        work.every(
+                BackgroundWork.SELDOM_MS,
+                "the groups of deleted streams can't be removed",
+                () -> work.awaited(journals.deleteStrays(found.listing()::isUnreadable)));
+        young.beginUpkeep(prunable());
+        hasRun = true;
+    }
+
+    // ---- while the shard runs
+
+    @Override
+    public Future<Void> keep(LiveStream stream, Position through) {
+        return fold.foldAll(stream)
+                .compose(
+                        watermark -> watermark.isBefore(through) ? keep(stream, through) : keepFolded(stream, through));
+    }
+
+    @Override
+    public Future<Position> keepAll(LiveStream stream) {
+        return fold.foldAll(stream).compose(folded -> keepFolded(stream, folded).map(folded));
+    }
+
+    @Override
+    public Position kept(LiveStream stream) {
+        return Position.min(fold.status(stream).watermark(), prunable().of(stream.id()));
+    }
+
+    private void removed(StreamId stream, int stripes) {
+        leftRedis();
+        ground.ids().removed(stream, stripes);
+        settleTombstone(stream, stripes);
+    }
+
+    private void leftRedis() {
+        if (scrubbing != null) {
+            scrubbing.deleted();
+        }
+    }
+
+    private final class ForRest implements IdleRound.Archives {
+        @Override
+        public Future<Position> foldAll(LiveStream stream) {
+            return fold.foldAll(stream);
+        }
+
+        @Override
+        public Future<Void> prepare(LiveStream stream, Position lostThrough) {
+            return store.rest(stream.id(), lostThrough);
+        }
+
+        @Override
+        public boolean hasForGood(LiveStream stream) {
+            return young.hasForGood(stream.id(), copied());
+        }
+
+        @Override
+        public Position watermark(LiveStream stream) {
+            return archive(stream.id()).watermark();
+        }
+
+        @Override
+        public void forget(LiveStream stream) {
+            store.forget(stream);
+        }
+    }
+
+    // ---- stop
+
+    @Override
+    public void endFolds() {
+        fold.end();
+    }
+
+    @Override
+    public Future<?> foldRest(long timeoutMs) {
+        LastFold last = new LastFold(ground, streams().view(), fold, store);
+        return last.quiet().compose(quiet -> foldLast(last, timeoutMs)).onSuccess(all -> stopsInOrder = all && hasRun);
+    }
+
+    @Override
+    public Future<?> close() {
+        return ground.vertx().executeBlocking(Executors.callable(() -> {
+            ground.found().archive().end();
+            if (stopsInOrder) {
+                ground.ids().writeStop(streams().view());
+            }
+        }));
+    }
+}

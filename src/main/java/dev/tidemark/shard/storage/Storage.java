@@ -1,0 +1,202 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.FormatGate;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.FoldFigures;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.MemoryPressure;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.LastOwner;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.shard.ShardIds;
+import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.TierWait;
+import dev.tidemark.shard.interim.BeyondRedis;
+import dev.tidemark.shard.state.Found;
+import dev.tidemark.spread.ArchiveCalls;
+import dev.tidemark.stream.Folds;
+import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The place of a shard's events after Redis, and of the records of its streams. The shard's state chooses one of four kinds, once:
+ *
+ * <pre>
+ *  OnDisk      fold and archives                 a single server
+ *  WithTier    OnDisk, and uploads               a single server with a tier
+ *  WithEnds    WithTier, and the ends in Redis   a cluster's owner
+ *  FromRedis   the ends alone                    an interim owner
+ * </pre>
+ *
+ * The default methods are the answers of a storage that has no tier. Start and stop run on the shard's context, the rest on any thread.
+ */
+public interface Storage extends LastOwner {
+    /** The parts of a shard that are made before its storage. */
+    record Ground(
+            Machine machine,
+            ShardOptions options,
+            Found found,
+            FormatGate formats,
+            ShardIds ids,
+            KeeperGroup keepers,
+            ManagedLiveLog managed,
+            MemoryPressure pressure,
+            DiskWatch disk,
+            BackgroundWork work) {
+        Vertx vertx() {
+            return machine.vertx();
+        }
+
+        Clock clock() {
+            return machine.clock();
+        }
+
+        LiveLog liveLog() {
+            return found.live().liveLog();
+        }
+    }
+
+    // ---- the ports of the parts that are made later
+
+    ArchivedState archived();
+
+    RecordStore records();
+
+    KeyNote.Store keyNotes();
+
+    Folds folds();
+
+    /** The marks up to which events may be trimmed and pruned. */
+    default TierRules rules() {
+        return TierRules.NONE;
+    }
+
+    /** The archive of a stream on this disk. */
+    ArchiveAppender archive(StreamId stream);
+
+    /** All archived events of a stream, wherever they are. */
+    ArchiveReader reader(LiveStream stream);
+
+    /** The workers for reads that need another machine, given those for this disk. */
+    Workers farWorkers(Workers near);
+
+    // ---- start
+
+    /** Adds the stored streams to the directory. These parts need the storage, and so are the only ones that it gets late. */
+    void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention);
+
+    /** @param deployed takes the id of each verticle that has started */
+    Future<Void> deploy(Consumer<String> deployed);
+
+    /** Looks at the tier before clients come, so that reads of old events find it. Fails if the shard can't run as the tier is. */
+    default Future<?> firstLook() {
+        return Future.succeededFuture();
+    }
+
+    /** Lets young streams become idle, and gives the end of that. */
+    Runnable beginRest(LifeRound lives, EventLoop loop);
+
+    /** Begins the work that no client asks for. */
+    void beginWork(Audits audits);
+
+    // ---- for those who wait until events would outlive a loss of Redis
+
+    /** Completes when a stream's events up to a position count as archived, and the watermark shows that. */
+    Future<Void> keep(LiveStream stream, Position through);
+
+    /** The same up to the frontier. Returns a watermark that no later answer falls below. */
+    Future<Position> keepAll(LiveStream stream);
+
+    /** The same for a client that asks for a fold. */
+    default Future<Position> foldNow(LiveStream stream) {
+        return keepAll(stream);
+    }
+
+    /** The position up to which both archive and tier have a stream. */
+    default Position kept(LiveStream stream) {
+        return folds().status(stream).watermark();
+    }
+
+    /** See {@link dev.tidemark.group.JournalLog#hold}. */
+    default Future<Boolean> hold(LiveStream journal, Position first) {
+        return Future.succeededFuture(true);
+    }
+
+    // ---- figures
+
+    FoldFigures foldFigures();
+
+    default Optional<TierSync> tier() {
+        return Optional.empty();
+    }
+
+    /** Empty unless the archives are still being fetched. */
+    default Optional<TierWait> tierWait() {
+        return Optional.empty();
+    }
+
+    /** The sizes of a member of a spread stream, for its pruning. */
+    default Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+        return Future.failedFuture(BeyondRedis.needsTier(stream.name()));
+    }
+
+    // ---- a stop after which another owner goes on; HandOver.Ports describes the steps
+
+    /** Sees to it that the next owner finds the records of all streams, unless an upload does that. */
+    default Future<Void> beforeHandOver() {
+        return Future.succeededFuture();
+    }
+
+    default boolean hasUrgent() {
+        return false;
+    }
+
+    default Future<?> foldOpenStreams() {
+        return Future.succeededFuture();
+    }
+
+    default Future<Void> upload() {
+        return Future.failedFuture("an interim owner uploads nothing");
+    }
+
+    default Future<?> leaveMark() {
+        return Future.succeededFuture();
+    }
+
+    void endFolds();
+
+    default void endUploads() {}
+
+    // ---- a stop after which nobody goes on
+
+    /** Waits for appends under way, folds every stream that was used, and copies the rest to the tier. */
+    Future<?> foldRest(long timeoutMs);
+
+    /**
+     * Closes the archives, once keepers and folds have ended. If {@link #foldRest} has left nothing, writes down that the shard stopped in
+     * order: on its disk, and in the tier, so that a start from there announces no loss.
+     */
+    Future<?> close();
+}

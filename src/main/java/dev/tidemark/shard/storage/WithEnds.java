@@ -1,0 +1,237 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.interim.EndNotes;
+import dev.tidemark.shard.interim.JournalHolds;
+import dev.tidemark.spread.ArchiveCalls;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.sync.TierStop;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The storage of a cluster's owner. Its disk goes with its node, so each record is in Redis first, and an event is kept once the tier has it.
+ * Redis also gets the end of each archive, from which an interim owner can serve.
+ */
+public final class WithEnds extends WithTier {
+    /** Longest wait for Redis to confirm the end of the voucher. */
+    private static final long CONFIRM_MS = 3_000;
+
+    private final RedisRecords records;
+    private final EndNotes ends;
+    private final JournalHolds holds;
+    private final TierRules rules;
+
+    /** @param epoch number of this owner */
+    public WithEnds(Ground ground, long epoch) {
+        super(ground);
+        records = new RedisRecords(ground, super.records(), this::streams, this::removeFromTier);
+        ends = new EndNotes(ground.liveLog().ends(), epoch, new ForEnds(), CallerContext.of(ground.vertx()));
+        holds = new JournalHolds(ground.liveLog());
+        TierRules ofTier = super.rules();
+        rules = new TierRules(
+                holds.limit(ends::trimmable), ofTier.prunable(), ofTier.leavable(), ofTier.localMaxAgeMs());
+    }
+
+    // ---- events
+
+    @Override
+    public TierRules rules() {
+        return rules;
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return tier.over(archive(stream.id()), stream, ends::shown);
+    }
+
+    @Override
+    Future<Void> keepFolded(LiveStream stream, Position through) {
+        return tier.keep(stream, through)
+                .compose(kept -> ends.catchUp((KeeperStream) stream).otherwiseEmpty());
+    }
+
+    @Override
+    void uploaded(KeeperStream stream) {
+        ends.copied(stream);
+    }
+
+    @Override
+    Future<Void> beforeRest(KeeperStream stream) {
+        return ends.rest(stream);
+    }
+
+    @Override
+    public Future<Boolean> hold(LiveStream journal, Position first) {
+        return holds.hold(journal, first);
+    }
+
+    @Override
+    public Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+        return ground.vertx()
+                .executeBlocking(
+                        () -> new ArchiveCalls.Sizes(
+                                Pruning.size(folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
+                        false);
+    }
+
+    // ---- records
+
+    @Override
+    public RecordStore records() {
+        return records;
+    }
+
+    private Future<Void> removeFromTier(StreamRecord record, Future<Void> fromDisk) {
+        return fromDisk.onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
+                .compose(removed -> tier.bury(record.id()));
+    }
+
+    /** Redis keeps the tombstone that counts. */
+    @Override
+    void settleTombstone(StreamId stream, int stripes) {
+        holds.forget(stream);
+        ground.found().records().remove(stream);
+    }
+
+    @Override
+    Future<Void> dropTombstone(StreamId stream) {
+        return records.dropTombstone(stream);
+    }
+
+    // ---- start
+
+    /**
+     * Waits for the tier, because there is no watermark to show before that. Then the next owner can also tell an empty tier from one whose
+     * disk isn't mounted. The node has tried the store for all its shards.
+     */
+    @Override
+    public Future<?> firstLook() {
+        for (StreamRecord stream : ground.found().listing().unfinished()) {
+            tier.purgeLater(stream.id(), stream.stripes());
+        }
+        return tier.upload().compose(looked -> tier.reached()).compose(reached -> tier.copyQueue());
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        super.beginWork(audits);
+        BackgroundWork work = ground.work();
+        long eraseWithinMs = ground.options().eraseWithinMs();
+        work.every(
+                Math.min(BackgroundWork.SELDOM_MS, eraseWithinMs / 4),
+                "old tombstones stay in the tier",
+                () -> work.awaited(tier.sweepTombstones(eraseWithinMs)));
+        streams().watch(ends::changed);
+        work.every(BackgroundWork.OFTEN_MS, "the ends of streams can't be written", () -> {
+            ends.writeDue();
+            return Future.succeededFuture();
+        });
+        work.forNextOwner("the ends of streams can't be written", ends::vouch);
+    }
+
+    // ---- stop
+
+    @Override
+    public boolean hasUrgent() {
+        return tier.hasUrgent();
+    }
+
+    @Override
+    public Future<?> foldOpenStreams() {
+        return Future.join(streams().view().stream()
+                .filter(stream -> stream.snapshot().isOpen())
+                .map(fold::foldAll)
+                .toList());
+    }
+
+    @Override
+    public Future<Void> upload() {
+        return tier.uploadAll(false).compose(uploaded -> tier.reached());
+    }
+
+    @Override
+    public Future<?> leaveMark() {
+        return tier.newStop().leaveMark(ground.ids().handOverText(streams().view()));
+    }
+
+    @Override
+    public Future<?> save(long timeoutMs) {
+        return foldRest(timeoutMs)
+                .andThen(folded -> nameWindows())
+                // An interim owner takes events before its claim has ended the mark. So none may follow a mark.
+                .compose(folded -> stopsInOrder && stop.hasCopied()
+                        ? ends.withdraw().timeout(CONFIRM_MS, TimeUnit.MILLISECONDS)
+                        : Future.<Void>succeededFuture())
+                .onFailure(failure -> stopsInOrder = false);
+    }
+
+    private void nameWindows() {
+        TierStop.name(
+                "only Redis has the events in the acceptance window of",
+                streams().view().stream()
+                        .filter(stream -> stream.settings().acceptanceWindowMs() > 0)
+                        .filter(stream ->
+                                stream.newest().isAfter(fold.status(stream).watermark()))
+                        .map(stream -> stream.name().toString())
+                        .toList());
+    }
+
+    private final class ForEnds implements EndNotes.Ports {
+        @Override
+        public @Nullable KeeperStream find(StreamName name) {
+            return streams().find(name);
+        }
+
+        @Override
+        public Iterator<String> youngNames() {
+            return young.queue().namesFrom("");
+        }
+
+        @Override
+        public Collection<KeeperStream> awake() {
+            return streams().view();
+        }
+
+        @Override
+        public Future<StreamEnd> endOf(KeeperStream stream) {
+            return fold.endOf(stream, local -> tier.over(local, stream, SafeMark.NOT_NEEDED));
+        }
+
+        @Override
+        public Position copied(StreamId stream) {
+            return tier.trimmable().of(stream);
+        }
+
+        @Override
+        public void noted(KeeperStream stream) {
+            mayTrim(stream);
+        }
+
+        @Override
+        public Future<Void> retell() {
+            return new Retelling(ground, records, WithEnds.this::streams).run();
+        }
+
+        @Override
+        public Future<?> pause(long ms) {
+            return ground.vertx().timer(Math.max(1, ms));
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.owner.TierUpload;
+import dev.tidemark.tier.sync.TierStop;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Optional;
+
+/** The storage of a single server that copies its archives to a tier. The disk still counts, so the tier may be unreachable. */
+public class WithTier extends OnDisk {
+    /** Longest wait of a start for the first look at the tier. */
+    public static final long FIRST_LOOK_MS = 5_000;
+
+    final TierSync tier;
+    final TierStop stop;
+    private final TierRules rules;
+
+    public WithTier(Ground ground) {
+        super(ground);
+        TierSync.Options options = Objects.requireNonNull(ground.options().tier());
+        tier = new TierSync(
+                ground.vertx(),
+                options,
+                ground.machine().store(options.url()),
+                ground.found().data(),
+                ground.found().tierOwner(),
+                ground.options().shards(),
+                new ForUploads(),
+                ground.clock());
+        stop = tier.newStop();
+        rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.leavable(), options.localMaxAgeMs());
+    }
+
+    // ---- the rules that a cluster changes
+
+    /** Follows an upload that trims wait for. */
+    void uploaded(KeeperStream stream) {
+        mayTrim(stream);
+    }
+
+    /** Drops a tombstone, once the tier has nothing of its stream any more. */
+    Future<Void> dropTombstone(StreamId stream) {
+        return folders.dropTombstone(stream);
+    }
+
+    // ---- in addition to the disk
+
+    final void mayTrim(LiveStream stream) {
+        fold.copySeam(stream);
+        retention().copied(stream);
+    }
+
+    @Override
+    public TierRules rules() {
+        return rules;
+    }
+
+    @Override
+    SafeMark copied() {
+        return tier.trimmable();
+    }
+
+    @Override
+    SafeMark prunable() {
+        return tier.prunable();
+    }
+
+    /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */
+    @Override
+    void settleTombstone(StreamId stream, int stripes) {
+        tier.purgeLater(stream, stripes);
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return tier.over(archive(stream.id()), stream, SafeMark.NOT_NEEDED);
+    }
+
+    @Override
+    public Workers farWorkers(Workers near) {
+        return tier.reads;
+    }
+
+    @Override
+    public Optional<TierSync> tier() {
+        return Optional.of(tier);
+    }
+
+    /** If the tier doesn't answer soon, clients are let in all the same. */
+    @Override
+    public Future<?> firstLook() {
+        tier.tryStoreWithBeats();
+        return Future.any(tier.upload(), ground.vertx().timer(FIRST_LOOK_MS));
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        BackgroundWork work = ground.work();
+        work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(tier.beat()));
+        super.beginWork(audits);
+    }
+
+    @Override
+    public void endUploads() {
+        tier.end();
+    }
+
+    @Override
+    Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+        Future<Boolean> folded = last.ofAllStreams(timeoutMs);
+        return stop.copyRest(folded, timeoutMs).transform(copied -> folded);
+    }
+
+    @Override
+    public Future<?> close() {
+        return super.close()
+                .compose(written -> stop.leaveMark(ground.found().data().reservation()));
+    }
+
+    @Override
+    public boolean hasLeftMark() {
+        return stop.hasLeftMark();
+    }
+
+    private final class ForUploads implements TierSync.Ports {
+        @Override
+        public Collection<? extends LiveStream> streams() {
+            return WithTier.this.streams().view();
+        }
+
+        @Override
+        public TierUpload.Source source(LiveStream stream) {
+            StreamId id = stream.id();
+            return young.queue().has(id)
+                    ? young.source().orElseThrow()
+                    : new TierUpload.Source(
+                            id,
+                            stream.settings(),
+                            () -> archive(id),
+                            folders.revision(id),
+                            stream.archiveCut().segments());
+        }
+
+        @Override
+        public Optional<TierUpload.Source> sharedQueue() {
+            return young.source();
+        }
+
+        @Override
+        public SafeMark withYoung(SafeMark ofSources) {
+            return young.withYoung(ofSources);
+        }
+
+        @Override
+        public void copied(StreamId id) {
+            if (id.name().isShared()) {
+                streams().stream()
+                        .map(LiveStream::id)
+                        .filter(young.queue()::has)
+                        .forEach(this::copied);
+                return;
+            }
+            KeeperStream stream = WithTier.this.streams().find(id);
+            if (stream != null) {
+                uploaded(stream);
+            }
+        }
+
+        @Override
+        public Future<Void> forget(StreamId stream, int stripes) {
+            return ground.liveLog().delete(stream, stripes).compose(gone -> dropTombstone(stream));
+        }
+
+        @Override
+        public boolean isPressed() {
+            return ground.pressure().isOn() || ground.liveLog().replicas().areMissing();
+        }
+
+        @Override
+        public boolean isDiskFailing() {
+            return !ground.disk().failure().isEmpty();
+        }
+
+        @Override
+        public boolean wasAllFolded() {
+            return ground.ids().ids.isAllFolded();
+        }
+
+        @Override
+        public boolean hasAllAcknowledged(LiveStream stream) {
+            return LastFold.hasAll(
+                    stream, archive(stream.id()).count(), ground.ids().ids.acknowledged());
+        }
+    }
+}
