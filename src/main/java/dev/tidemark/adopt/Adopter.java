@@ -266,7 +266,7 @@ public final class Adopter implements SourceLink.Listener {
     }
 
     /** True if nothing is adopted from this source. */
-    public boolean isIdle() {
+    public boolean isUnused() {
         return byKey.isEmpty();
     }
 

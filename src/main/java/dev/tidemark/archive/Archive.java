@@ -321,7 +321,7 @@ public final class Archive implements AutoCloseable {
             }
         }
         for (StreamArchive victim : victims) {
-            if (!victim.closeIfIdle()) {
+            if (!victim.closeUnlessBusy()) {
                 synchronized (open) {
                     open.putIfAbsent(victim, true);
                 }

@@ -18,7 +18,7 @@ public final class BlockWriter implements AutoCloseable {
     /** Greatest size of an event's numbers. */
     private static final int ROW_BYTES_MAX = 11 * ColumnWriter.NUMBER_BYTES_MAX;
 
-    private static final Pool<BlockWriter> IDLE = new Pool<>(BlockWriter::new, writer -> {});
+    private static final Pool<BlockWriter> SPARE = new Pool<>(BlockWriter::new, writer -> {});
 
     private final ColumnWriter lengths = new ColumnWriter();
     private final ColumnWriter ids = new ColumnWriter();
@@ -48,7 +48,7 @@ public final class BlockWriter implements AutoCloseable {
 
     /** An empty writer, which the caller must close. */
     public static BlockWriter borrow() {
-        return IDLE.take();
+        return SPARE.take();
     }
 
     /** Loads the library that compresses, which takes some milliseconds. Otherwise the first block does that. */
@@ -181,6 +181,6 @@ public final class BlockWriter implements AutoCloseable {
     @Override
     public void close() {
         clear();
-        IDLE.giveBack(this);
+        SPARE.giveBack(this);
     }
 }

@@ -7,9 +7,9 @@ import java.util.function.Supplier;
 
 /** Keeps a few objects with large buffers for their next use. Any thread. */
 final class Pool<T> {
-    private static final int IDLE_MAX = 4;
+    private static final int SPARE_MAX = 4;
 
-    private final Deque<T> idle = new ArrayDeque<>();
+    private final Deque<T> spare = new ArrayDeque<>();
     private final Supplier<T> make;
     private final Consumer<T> drop;
 
@@ -21,16 +21,16 @@ final class Pool<T> {
 
     T take() {
         T found;
-        synchronized (idle) {
-            found = idle.pollFirst();
+        synchronized (spare) {
+            found = spare.pollFirst();
         }
         return found == null ? make.get() : found;
     }
 
     void giveBack(T used) {
-        synchronized (idle) {
-            if (idle.size() < IDLE_MAX) {
-                idle.addFirst(used);
+        synchronized (spare) {
+            if (spare.size() < SPARE_MAX) {
+                spare.addFirst(used);
                 return;
             }
         }

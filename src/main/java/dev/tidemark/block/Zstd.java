@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class Zstd {
     private static final Logger LOG = LoggerFactory.getLogger(Zstd.class);
     private static final boolean IS_NATIVE = loadNative();
-    private static final Pool<Engine> IDLE = new Pool<>(() -> IS_NATIVE ? new InC() : new InJava(), Engine::close);
+    private static final Pool<Engine> SPARE = new Pool<>(() -> IS_NATIVE ? new InC() : new InJava(), Engine::close);
 
     private Zstd() {}
 
@@ -34,7 +34,7 @@ final class Zstd {
     }
 
     static void load() {
-        IDLE.giveBack(IDLE.take());
+        SPARE.giveBack(SPARE.take());
     }
 
     /**
@@ -44,21 +44,21 @@ final class Zstd {
      * @param body writes {@code length} bytes
      */
     static byte[] deflate(int free, int length, Consumer<ByteBuffer> body) {
-        Engine engine = IDLE.take();
+        Engine engine = SPARE.take();
         try {
             return engine.deflate(free, length, body);
         } finally {
-            IDLE.giveBack(engine);
+            SPARE.giveBack(engine);
         }
     }
 
     /** @throws IllegalArgumentException unless the bytes from {@code from} on inflate to exactly that length */
     static byte[] inflate(byte[] stored, int from, int length) {
-        Engine engine = IDLE.take();
+        Engine engine = SPARE.take();
         try {
             return engine.inflate(stored, from, length);
         } finally {
-            IDLE.giveBack(engine);
+            SPARE.giveBack(engine);
         }
     }
 

@@ -61,7 +61,7 @@ public record StreamRecord(
     /**
      * The times that a stream's events don't tell, Unix milliseconds.
      *
-     * @param fromMs the stream isn't idle before this: the last change of a lifetime, or a time after the last import
+     * @param fromMs no lifetime begins before this: the last change of a lifetime, or a time after the last import
      * @param keyGoneMs since when the key of an adopted stream is known to be gone; 0 if it isn't
      */
     public record Life(long fromMs, long keyGoneMs) {}
@@ -90,12 +90,12 @@ public record StreamRecord(
         this(id, settings, createdMs, deleted, null);
     }
 
-    /** The next revision, with other choices. Idle time begins anew if a lifetime changes. */
+    /** The next revision, with other choices. The lifetimes begin anew if one of them changes. */
     StreamRecord with(Map<Setting, ?> chosen, @Nullable Adoption from, long nowMs) {
         boolean anew = Stream.of(Setting.values())
                 .anyMatch(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
-        Life next = anew ? new Life(Math.max(nowMs, idleFromMs()), keyGoneMs()) : life;
+        Life next = anew ? new Life(Math.max(nowMs, lifeFromMs()), keyGoneMs()) : life;
         return new StreamRecord(
                 id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss);
     }
@@ -108,8 +108,8 @@ public record StreamRecord(
                         id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, membership, next, afterLoss);
     }
 
-    /** The time before which the stream isn't idle, Unix milliseconds. */
-    public long idleFromMs() {
+    /** The time before which no lifetime begins, Unix milliseconds. */
+    public long lifeFromMs() {
         return life == null ? createdMs : Math.max(createdMs, life.fromMs);
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * in a tail that makes six requests. Any thread.
  */
 final class LightGet {
-    /** The JDK keeps five idle connections to a server. Further requests at the same time would each open a new one. */
+    /** The JDK keeps five unused connections to a server. Further requests at the same time would each open a new one. */
     private final Semaphore connections = new Semaphore(4);
 
     @SuppressWarnings("ArrayRecordComponent") // nobody compares answers

@@ -138,10 +138,10 @@ public final class Worker implements AutoCloseable {
     private void work() throws Exception {
         long extendMs = extendMs(join().settings().getOrDefault("ack_wait", ""));
         daemon(() -> keep(extendMs), "tidemark-extend " + consumer).start();
-        boolean idle = false;
+        boolean foundNone = false;
         while (!isClosed()) {
             // Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
-            Duration wait = !idle ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
+            Duration wait = !foundNone ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
             Group.Taken taken = persist(() -> take(wait));
             holding = new Holding(taken.events());
             for (Gap gap : taken.gaps()) {
@@ -151,8 +151,8 @@ public final class Worker implements AutoCloseable {
                 handler.onFinish();
                 return;
             }
-            idle = taken.events().isEmpty() && !taken.more();
-            if (idle && options.untilDone && isDone(persist(group::show))) {
+            foundNone = taken.events().isEmpty() && !taken.more();
+            if (foundNone && options.untilDone && isDone(persist(group::show))) {
                 return;
             }
             for (Event event = holding.next(); event != null && !isClosed(); event = holding.next()) {

@@ -199,9 +199,9 @@ public final class LocalShards implements ShardHost {
             throwAway(number, successor);
         }
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
-        Future<Void> idle = stops.getOrDefault(number, fresh.prepared);
+        Future<Void> vacated = stops.getOrDefault(number, fresh.prepared);
         // An earlier process may have had the same epoch, if Redis has lost the table since.
-        fresh.prepared = idle.transform(ended -> directories.remove(fresh.data));
+        fresh.prepared = vacated.transform(ended -> directories.remove(fresh.data));
         shards.put(number, fresh);
         return fresh;
     }

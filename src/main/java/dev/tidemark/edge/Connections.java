@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The connections of all edges together. When there are too many, a new one takes the place of an idle one. The idle one is chosen by idle
+ * The connections of all edges together. When there are too many, a new one takes the place of an unused one. The unused one is chosen by unused
  * time, multiplied by the number of connections from the same address. So a client with many connections loses them first, and the others
  * still get in. Any thread.
  */
 public final class Connections {
-    /** One in so many idle connections is closed at the same time, because choosing means looking at all of them. */
-    private static final int IDLE_PART = 32;
+    /** One in so many unused connections is closed at the same time, because choosing means looking at all of them. */
+    private static final int UNUSED_PART = 32;
 
     public final ConnectionMemory memory;
 
@@ -29,7 +29,7 @@ public final class Connections {
         Channel channel();
 
         /** Time for which the connection has waited for its client; 0 if the client waits for the server. */
-        long idleNs(long nowNs);
+        long unusedNs(long nowNs);
 
         /** Ends the connection now, even if written bytes are lost. */
         void abort();
@@ -50,22 +50,22 @@ public final class Connections {
      *
      * @param peers the other connections of its event loop. They are enough to choose from, because accepted connections are spread evenly
      *     over the loops
-     * @return false if there are too many connections and no idle one can be closed
+     * @return false if there are too many connections and no unused one can be closed
      */
     public boolean admits(Channel channel, Collection<? extends Peer> peers, long nowNs) {
         var unused = channel.closeFuture().addListener(closed -> open.decrementAndGet());
-        return open.incrementAndGet() <= max || closesIdle(peers, nowNs);
+        return open.incrementAndGet() <= max || closesUnused(peers, nowNs);
     }
 
-    private static boolean closesIdle(Collection<? extends Peer> peers, long nowNs) {
+    private static boolean closesUnused(Collection<? extends Peer> peers, long nowNs) {
         Map<InetAddress, Integer> held = new HashMap<>();
         peers.forEach(peer -> held.merge(address(peer), 1, Integer::sum));
-        List<? extends Peer> idle = peers.stream()
-                .filter(peer -> peer.idleNs(nowNs) > 0)
+        List<? extends Peer> unused = peers.stream()
+                .filter(peer -> peer.unusedNs(nowNs) > 0)
                 .sorted(Comparator.comparingDouble(
-                        peer -> -1.0 * peer.idleNs(nowNs) * held.getOrDefault(address(peer), 1)))
+                        peer -> -1.0 * peer.unusedNs(nowNs) * held.getOrDefault(address(peer), 1)))
                 .toList();
-        List<? extends Peer> closed = idle.subList(0, Math.min(idle.size(), 1 + idle.size() / IDLE_PART));
+        List<? extends Peer> closed = unused.subList(0, Math.min(unused.size(), 1 + unused.size() / UNUSED_PART));
         closed.forEach(Peer::abort);
         return !closed.isEmpty();
     }

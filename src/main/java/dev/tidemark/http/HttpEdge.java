@@ -50,7 +50,7 @@ import org.slf4j.event.Level;
 public final class HttpEdge extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(HttpEdge.class);
     private static final long TICK_MS = 100;
-    /** The tick while no client asks for anything, so that an idle server is woken seldom. */
+    /** The tick while no client asks for anything, so that a server without load is woken seldom. */
     private static final long TICK_MS_QUIET = 1_000;
     /** Ticks that go on at the usual pace after the last request. Meanwhile the figures about open connections become zero. */
     private static final int QUIET_TICKS_MAX = 20;

@@ -68,7 +68,7 @@ public record HttpOptions(
      * @param pingMs interval of WebSocket pings
      * @param pongMs time in which a ping must be answered
      * @param closeMs time that a shutdown, or the closing of one WebSocket, may take
-     * @param partMs time for which a shutdown leaves idle connections open, so that a request under way is answered and not cut off
+     * @param partMs time for which a shutdown leaves unused connections open, so that a request under way is answered and not cut off
      */
     public record Timeouts(
             long idleMs,

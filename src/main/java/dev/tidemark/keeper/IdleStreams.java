@@ -279,10 +279,10 @@ public final class IdleStreams {
     private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest) {
         long lifetimeMs = stored.finish() == null ? settings.lifetimeMs() : settings.expireAfterMs();
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
-        long idleFromMs =
-                Math.max(stored.record().idleFromMs(), Math.max(stored.last().ms(), lostMs));
+        long lifeFromMs =
+                Math.max(stored.record().lifeFromMs(), Math.max(stored.last().ms(), lostMs));
         long dueMs = Math.min(
-                Lifetimes.after(idleFromMs, lifetimeMs),
+                Lifetimes.after(lifeFromMs, lifetimeMs),
                 Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (dueMs != Long.MAX_VALUE || isTooLarge) {

@@ -30,14 +30,14 @@ public final class Keeper {
     /** The pause while nobody waits, but a chunk must be sealed in time. */
     public static final long TICK_MS_SEALING = 100;
     /** Longest pause: nothing waits for time to pass. */
-    public static final long TICK_MS_IDLE = 250;
-    /** Number of looks for idle stripes within the time after which a stripe is idle. */
-    private static final int IDLE_LOOKS = 6;
+    public static final long TICK_MS_MAX = 250;
+    /** Number of looks for unused stripes within the time after which such a stripe retires. */
+    private static final int RETIRE_LOOKS = 6;
 
     public final KeeperLoop loop;
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
-    /** Pause between two looks for idle stripes, for each stripe. So very many of them take only a small part of the loop's time. */
-    private static final long IDLE_LOOK_NS = 100_000;
+    /** Pause between two looks for unused stripes, for each stripe. So very many of them take only a small part of the loop's time. */
+    private static final long RETIRE_LOOK_NS = 100_000;
 
     private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
     /** Stripes that wait for time to pass, and so need ticks. */
@@ -47,7 +47,7 @@ public final class Keeper {
     private long pauseMs = TICK_MS;
 
     private Runnable sooner = () -> {};
-    private long idleLookNs;
+    private long retireLookNs;
     private volatile Breakdown breakdown = Breakdown.NONE;
 
     Keeper(
@@ -166,7 +166,7 @@ public final class Keeper {
 
     /** Ticks the stripe from now on, if something in it waits for time to pass. */
     public void watch(StripeOwner stripe) {
-        if (stripe.tickMs() < TICK_MS_IDLE) {
+        if (stripe.tickMs() < TICK_MS_MAX) {
             tickFor(stripe);
         }
     }
@@ -185,7 +185,7 @@ public final class Keeper {
         }
     }
 
-    /** Longest time until the next {@link #tick}. An idle loop is woken as rarely as possible. */
+    /** Longest time until the next {@link #tick}. A loop without work is woken as rarely as possible. */
     long pauseMs() {
         return pauseMs;
     }
@@ -200,13 +200,13 @@ public final class Keeper {
         if (loop.isStopped()) {
             return;
         }
-        loop.beatsWithin(TICK_MS_IDLE);
+        loop.beatsWithin(TICK_MS_MAX);
         // Reading the clock notices a jump of the wall clock, even if nothing else asks for the time.
         long unused = loop.clock.wallMs();
         if (loop.mustConnect()) {
             connect().onComplete(decided -> {});
         }
-        pauseMs = loop.appender() == null ? TICK_MS : TICK_MS_IDLE;
+        pauseMs = loop.appender() == null ? TICK_MS : TICK_MS_MAX;
         long nowNs = loop.clock.monotonicNs();
         for (StripeOwner stripe : List.copyOf(ticking)) {
             if (stripe.sleepsUntilNs != 0 && stripe.sleepsUntilNs - nowNs > 0) {
@@ -218,22 +218,22 @@ public final class Keeper {
             stripe.sleepsUntilNs = sleepMs > 0 ? nowNs + sleepMs * 1_000_000 : 0;
             long ms = stripe.tickMs();
             pauseMs = Math.min(pauseMs, ms);
-            if (ms >= TICK_MS_IDLE) {
+            if (ms >= TICK_MS_MAX) {
                 ticking.remove(stripe);
             }
         }
         loop.memory.tick();
         rounds.tick();
-        retireIdle();
+        retireUnused();
         loop.beatsWithin(pauseMs);
     }
 
-    private void retireIdle() {
+    private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
-        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / IDLE_LOOKS, stripes.size() * IDLE_LOOK_NS);
-        if (nowNs - idleLookNs >= pauseNs) {
-            idleLookNs = nowNs;
-            stripes.values().forEach(StripeOwner::retireIfIdle);
+        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_LOOKS, stripes.size() * RETIRE_LOOK_NS);
+        if (nowNs - retireLookNs >= pauseNs) {
+            retireLookNs = nowNs;
+            stripes.values().forEach(StripeOwner::retireIfUnused);
         }
     }
 }

@@ -202,7 +202,7 @@ public final class KeeperStream implements LiveStream {
     }
 
     /** True if other stripes or members have events of the same stream. */
-    public boolean isShared() {
+    public boolean isMerged() {
         return siblings != null || stripes.size() > 1;
     }
 

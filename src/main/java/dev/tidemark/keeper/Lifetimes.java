@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a stream's time is over, and ends the stream. Idle time begins with the server's time of the last append, which the newest
+ * Decides when a stream's time is over, and ends the stream. A lifetime begins with the server's time of the last append, which the newest
  * id tells, or with a later time on record. Whatever isn't known can only make the time later. Any thread; futures complete on the caller's
  * context.
  */
@@ -46,16 +46,16 @@ public final class Lifetimes {
 
     // ---- times, Unix milliseconds; Long.MAX_VALUE for never. Those of a stream that isn't open may be too early.
 
-    private static long idleSinceMs(KeeperStream stream) {
+    private static long lifeSinceMs(KeeperStream stream) {
         StreamRecord record = stream.entry.record();
         if (stream.adoption() != null) {
-            return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.idleFromMs());
+            return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.lifeFromMs());
         }
         // An event can stand a whole window before its arrival.
         long newestMs = stream.id().generation().isAdopted()
                 ? 0
                 : stream.newestKnown().ms() + stream.settings().acceptanceWindowMs();
-        return Math.max(record.idleFromMs(), newestMs);
+        return Math.max(record.lifeFromMs(), newestMs);
     }
 
     static long after(long sinceMs, long lifetimeMs) {
@@ -64,14 +64,14 @@ public final class Lifetimes {
 
     private static long expiresMs(KeeperStream stream) {
         long lifetimeMs = stream.settings().expireAfterMs();
-        return lifetimeMs == Units.NONE ? Long.MAX_VALUE : after(idleSinceMs(stream), lifetimeMs);
+        return lifetimeMs == Units.NONE ? Long.MAX_VALUE : after(lifeSinceMs(stream), lifetimeMs);
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
         return stream.finish() != null
                 ? Long.MAX_VALUE
                 : after(
-                        Math.max(idleSinceMs(stream), writableSinceMs),
+                        Math.max(lifeSinceMs(stream), writableSinceMs),
                         stream.settings().finishAfterIdleMs());
     }
 
@@ -175,7 +175,7 @@ public final class Lifetimes {
             return streams.update(stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs), null);
         }
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
-                ? notIdleBefore(stream, clock.wallMs())
+                ? renewLifetime(stream, clock.wallMs())
                 : Future.succeededFuture();
     }
 
@@ -215,7 +215,7 @@ public final class Lifetimes {
         }
         long nextMs = key == Sources.Key.GONE ? clock.wallMs() : 0;
         return streams.catalog.revise(
-                stream.entry, record -> record.with(new StreamRecord.Life(record.idleFromMs(), nextMs)));
+                stream.entry, record -> record.with(new StreamRecord.Life(record.lifeFromMs(), nextMs)));
     }
 
     /** See {@link Streams#prepare}. */
@@ -223,7 +223,7 @@ public final class Lifetimes {
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
             Problem refusal = stream.refusalOfFinish();
-            return refusal == null ? notIdleBefore(stream, 0) : Future.failedFuture(refusal);
+            return refusal == null ? renewLifetime(stream, 0) : Future.failedFuture(refusal);
         }
         long lifetimeMs = events.get(0).importId() == null
                 ? Units.NONE
@@ -232,13 +232,13 @@ public final class Lifetimes {
             return null;
         }
         long leadMs = Math.min(IMPORT_LEAD_MS, lifetimeMs / 4);
-        return stream.entry.record().idleFromMs() >= clock.wallMs() + leadMs / 2
+        return stream.entry.record().lifeFromMs() >= clock.wallMs() + leadMs / 2
                 ? null
-                : notIdleBefore(stream, clock.wallMs() + leadMs);
+                : renewLifetime(stream, clock.wallMs() + leadMs);
     }
 
-    private Future<Void> notIdleBefore(KeeperStream stream, long ms) {
+    private Future<Void> renewLifetime(KeeperStream stream, long ms) {
         return streams.catalog.revise(
-                stream.entry, record -> record.with(new StreamRecord.Life(Math.max(ms, record.idleFromMs()), 0)));
+                stream.entry, record -> record.with(new StreamRecord.Life(Math.max(ms, record.lifeFromMs()), 0)));
     }
 }

@@ -22,7 +22,7 @@ final class StreamCount {
     /** Heap bytes that they count for. */
     private final AtomicLong taken = new AtomicLong();
     /** The same of all shards that share the heap. */
-    private volatile Set<AtomicLong> shared = Set.of(taken);
+    private volatile Set<AtomicLong> takenByShard = Set.of(taken);
     /** Start of the minute in which creations are counted, and their number. Guarded by this. */
     private long minuteNs;
 
@@ -41,13 +41,13 @@ final class StreamCount {
     /** Counts the streams of other shards for the heap too, until the result is run. */
     Runnable shareHeap(Set<AtomicLong> ofAll) {
         ofAll.add(taken);
-        shared = ofAll;
+        takenByShard = ofAll;
         return () -> ofAll.remove(taken);
     }
 
     private long takenByAll() {
         long sum = 0;
-        for (AtomicLong one : shared) {
+        for (AtomicLong one : takenByShard) {
             sum += one.get();
         }
         return sum;

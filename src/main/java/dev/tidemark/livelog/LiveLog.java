@@ -43,7 +43,7 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** True once every call fails for good, because the server stops. */
     boolean isClosed();
 
-    /** Closes the shared connections; keepers must close their own. */
+    /** Closes the connections for commands; keepers must close their own. */
     Future<Void> close();
 
     /** Removes what Redis has of a prefix that nobody needs any more, once it has no streams. Stop right after that. */

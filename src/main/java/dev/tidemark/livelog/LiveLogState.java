@@ -12,10 +12,10 @@ import java.util.List;
  * @param last entry id of the newest entry; {@link Position#ZERO} if there is none
  * @param lastGenerated Redis's last-generated id: Redis refuses ids at or below this
  * @param bytes memory of the key as Redis estimates it, or 0 if Redis doesn't tell
- * @param shared the count of {@link NewEntries#sharedBefore} for the next entry; only for one stripe
+ * @param packed the count of {@link NewEntries#packedBefore} for the next entry; only for one stripe
  */
 public record LiveLogState(
-        boolean exists, long length, Position first, Position last, Position lastGenerated, long bytes, long shared) {
+        boolean exists, long length, Position first, Position last, Position lastGenerated, long bytes, long packed) {
     /** A key without packs. */
     public LiveLogState(
             boolean exists, long length, Position first, Position last, Position lastGenerated, long bytes) {

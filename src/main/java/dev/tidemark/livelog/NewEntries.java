@@ -12,10 +12,10 @@ import java.util.List;
  *
  * @param events in rising order of their entry ids, with ordinals that follow each other
  * @param packs all these events, in the same order; empty for an entry each
- * @param sharedBefore number of the stripe's earlier events that share an entry with a later one. Entries carry this count, so the two ends
+ * @param packedBefore number of the stripe's earlier events that share an entry with a later one. Entries carry this count, so the two ends
  *     of a live log tell how many events it has
  */
-public record NewEntries(List<Event> events, List<Block> packs, long sharedBefore) {
+public record NewEntries(List<Event> events, List<Block> packs, long packedBefore) {
     /** Smallest number of events that are packed. With fewer, most of an append's cost is its request. */
     public static final int PACKED_MIN = 10;
     /** Payload bytes at which a pack ends, unless a third of that or less would be left. A reader inflates a whole pack for one event. */
@@ -30,14 +30,14 @@ public record NewEntries(List<Event> events, List<Block> packs, long sharedBefor
      * Packs the events of a stripe, unless one of them is too large for that. The first pack has at least two events, because Redis uses up
      * the first event's id for a check.
      */
-    public static NewEntries packed(int stripe, List<Event> events, long sharedBefore, int packBytes) {
+    public static NewEntries packed(int stripe, List<Event> events, long packedBefore, int packBytes) {
         if (events.size() < 2) {
-            return new NewEntries(events, List.of(), sharedBefore);
+            return new NewEntries(events, List.of(), packedBefore);
         }
         long left = 0;
         for (Event event : events) {
             if (!BlockWriter.takes(event.payload().length, event.type(), event.extras())) {
-                return new NewEntries(events, List.of(), sharedBefore);
+                return new NewEntries(events, List.of(), packedBefore);
             }
             left += event.payload().length;
         }
@@ -53,12 +53,12 @@ public record NewEntries(List<Event> events, List<Block> packs, long sharedBefor
             }
             packs.add(writer.finish());
         }
-        return new NewEntries(events, packs, sharedBefore);
+        return new NewEntries(events, packs, packedBefore);
     }
 
-    /** The count of {@link #sharedBefore} for the next append. */
-    public long sharedAfter() {
-        return packs.isEmpty() ? sharedBefore : sharedBefore + events.size() - packs.size();
+    /** The count of {@link #packedBefore} for the next append. */
+    public long packedAfter() {
+        return packs.isEmpty() ? packedBefore : packedBefore + events.size() - packs.size();
     }
 
     /** The last event of one of the packs. */

@@ -28,8 +28,8 @@ public interface StripeAppender extends LiveLogReader {
     }
 
     /** Puts the events of an append into the form in which they are stored now. */
-    default NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
-        return new NewEntries(events, List.of(), sharedBefore);
+    default NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
+        return new NewEntries(events, List.of(), packedBefore);
     }
 
     /**

@@ -49,7 +49,7 @@ public final class RespEdge extends VerticleBase {
     private final RespOptions options;
     private final Set<RespConnection> clients = new LinkedHashSet<>();
 
-    private RespConnection.@Nullable Shared shared;
+    private RespConnection.@Nullable OfEdge ofEdge;
     private volatile @Nullable NetServer server;
     private boolean stopping;
     private long ticks = NOT_TICKING;
@@ -120,7 +120,7 @@ public final class RespEdge extends VerticleBase {
                 parts.limits,
                 loop,
                 parts.clock));
-        shared = new RespConnection.Shared(
+        ofEdge = new RespConnection.OfEdge(
                 commands::run,
                 parts.connections,
                 parts.limits,
@@ -158,7 +158,7 @@ public final class RespEdge extends VerticleBase {
     }
 
     private void connected(NetSocket socket) {
-        RespConnection.Shared common = shared;
+        RespConnection.OfEdge common = ofEdge;
         if (common == null) {
             return;
         }

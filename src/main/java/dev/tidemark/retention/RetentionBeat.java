@@ -17,7 +17,7 @@ final class RetentionBeat {
     /**
      * Events of adopted streams may wait longer if many streams wait: on average there is one fold in so many milliseconds. Redis still has
      * the events, and the adopter asks for a fold before that ends. With thousands of keys that change now and then, rare folds are what
-     * keeps the server idle.
+     * keeps the server at rest.
      */
     private static final long ADOPTED_FOLD_MS = 20;
 

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
  */
 public final class RetentionVerticle extends VerticleBase implements FoldRequests {
     private static final long BEAT_MS = 100;
-    /** The beat while nothing changes and no time comes, so that an idle server is woken seldom. New work is seen that much later. */
-    private static final long BEAT_MS_IDLE = 250;
+    /** The beat while nothing changes and no time comes, so that a server without load is woken seldom. New work is seen that much later. */
+    private static final long BEAT_MS_MAX = 250;
     /** The beat if trims wait for the tier. A live log is far above its window then anyway, and each trim is a write to Redis. */
     private static final long BEAT_MS_TIER = 500;
     /** Interval at which Redis is asked how full it is. */
@@ -80,20 +80,20 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
 
     private void beatIn(long ms) {
         Beats.next(context, ms, () -> {
-            boolean idle = true;
+            boolean hasWork = false;
             try {
-                idle = !round.run(streams.takeChanged());
+                hasWork = round.run(streams.takeChanged());
             } finally {
-                beatIn(beatMs(idle));
+                beatIn(beatMs(hasWork));
             }
         });
     }
 
-    private long beatMs(boolean idle) {
+    private long beatMs(boolean hasWork) {
         if (!trimmable.equals(SafeMark.NOT_NEEDED) && !foldsAtOnce.getAsBoolean()) {
             return BEAT_MS_TIER;
         }
-        return idle ? BEAT_MS_IDLE : BEAT_MS;
+        return hasWork ? BEAT_MS : BEAT_MS_MAX;
     }
 
     private void lookAtMemory() {

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FilteredSubscription implements Subscription, Subscriber {
     private final Search search;
-    private final SharedSieves sieves;
-    private final SharedSieves.Shared sieve;
+    private final SieveCache sieves;
+    private final SieveCache.Entry sieve;
     private final SearchSubscriber subscriber;
 
     /** Null while the start is searched. */
@@ -37,7 +37,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
     private boolean paused;
     private boolean closed;
 
-    FilteredSubscription(Search search, SharedSieves sieves, SearchSubscriber subscriber) {
+    FilteredSubscription(Search search, SieveCache sieves, SearchSubscriber subscriber) {
         this.search = search;
         this.sieves = sieves;
         this.subscriber = subscriber;

@@ -60,8 +60,8 @@ public record Search(
      * @param bytesMax as for {@link #tail}, if the request begins with one
      */
     public Subscription subscribe(
-            SubscribeRequest request, long bytesMax, SharedSieves shared, SearchSubscriber subscriber) {
-        FilteredSubscription subscription = new FilteredSubscription(this, shared, subscriber);
+            SubscribeRequest request, long bytesMax, SieveCache sieves, SearchSubscriber subscriber) {
+        FilteredSubscription subscription = new FilteredSubscription(this, sieves, subscriber);
         subscription.start(request, bytesMax);
         return subscription;
     }

@@ -193,10 +193,10 @@ final class Edges {
                 ? new Writing(writes, backend.groups(), configuration.limits())
                 : null;
         BodyMemory bodies = new BodyMemory(settings.respBodiesBytesMax(), clock);
-        RespEdge.Parts shared = RespEdge.Parts.of(
+        RespEdge.Parts parts = RespEdge.Parts.of(
                 vertx, backend.reads(), keyspace, writing, bodies, access, connections, limits, respNotices, clock);
         for (int i = 0; i < count; i++) {
-            respEdges.add(new RespEdge(shared, options));
+            respEdges.add(new RespEdge(parts, options));
         }
         LOG.info("resp: Redis clients can connect to {}:{}", options.host(), options.port());
         return Future.all(respEdges.stream()

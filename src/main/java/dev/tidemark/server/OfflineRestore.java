@@ -81,7 +81,7 @@ public final class OfflineRestore {
                 directory,
                 stream -> stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
                         && lifetimeMs != Units.NONE
-                        && stream.record.idleFromMs() <= nowMs - lifetimeMs
+                        && stream.record.lifeFromMs() <= nowMs - lifetimeMs
                         && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs);
     }
 
@@ -116,7 +116,7 @@ public final class OfflineRestore {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : record.keyGoneMs();
         }
         if (record.id().generation().isAdopted()) {
-            return record.idleFromMs();
+            return record.lifeFromMs();
         }
         Chunk last =
                 archive.get().readReverse(Position.MAX, Position.ZERO, 1, 1).events();

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * Keeps the members in one shard in step with the other members of their streams. Any event loop.
  *
  * <p>Appends wait for the member's {@link Alignment}. A short while after appends, one of the members <i>announces</i> the newest event to all,
- * so that order becomes final without a reader. An idle member sends nothing.
+ * so that order becomes final without a reader. A member without appends sends nothing.
  */
 public final class MemberNews {
     /** Shortest time between an append and its announcement. */

@@ -98,7 +98,7 @@ public interface Streams {
     }
 
     /**
-     * Stores what has to be on record before an append: that the stream may have a finish, or that an import keeps it from being idle.
+     * Stores what has to be on record before an append: that the stream may have a finish, or that an import renews its lifetime.
      *
      * @return null if that is nothing
      */

@@ -47,7 +47,7 @@ final class S3Store implements ObjectStore {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
     private static final int TRIES_MAX = 3;
-    /** The JDK's property for the number of idle connections that it keeps for each host, 5 by default. It is read once. */
+    /** The JDK's property for the number of unused connections that it keeps for each host, 5 by default. It is read once. */
     private static final String KEPT_CONNECTIONS = "http.maxConnections";
 
     private static final Duration CONNECT_MAX = Duration.ofSeconds(5);

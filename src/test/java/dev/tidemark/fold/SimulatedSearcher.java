@@ -20,7 +20,7 @@ import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.Search;
 import dev.tidemark.search.SearchSubscriber;
 import dev.tidemark.search.Searches;
-import dev.tidemark.search.SharedSieves;
+import dev.tidemark.search.SieveCache;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -141,7 +141,7 @@ final class SimulatedSearcher {
             following = new Following(reads);
             SubscribeRequest request =
                     new SubscribeRequest(null, 1 + random.nextInt(3), View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
-            following.subscription = search(stream, reads).subscribe(request, 1 << 20, new SharedSieves(), following);
+            following.subscription = search(stream, reads).subscribe(request, 1 << 20, new SieveCache(), following);
             loop.drain();
             following.greetedAtOnce = following.found != null;
         }

@@ -94,13 +94,13 @@ class KeeperTest {
     @Test
     void aKeeperTicksAsOftenAsSomethingWaitsForIt() {
         world.pass(500);
-        assertEquals(Keeper.TICK_MS_IDLE, world.keeper().pauseMs());
+        assertEquals(Keeper.TICK_MS_MAX, world.keeper().pauseMs());
         succeeded(world.append(1));
         assertEquals(Keeper.TICK_MS, world.keeper().pauseMs(), "the append waited for the opening");
         world.pass(100);
         assertEquals(Keeper.TICK_MS_SEALING, world.keeper().pauseMs());
         world.pass(1_100);
-        assertEquals(Keeper.TICK_MS_IDLE, world.keeper().pauseMs());
+        assertEquals(Keeper.TICK_MS_MAX, world.keeper().pauseMs());
         world.liveLog.dropConnections();
         assertEquals(Keeper.TICK_MS, world.keeper().pauseMs());
     }

@@ -18,15 +18,15 @@ final class FakeAppender implements StripeAppender {
     }
 
     @Override
-    public NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
-        return log.entriesOf(stripe, events, sharedBefore);
+    public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
+        return log.entriesOf(stripe, events, packedBefore);
     }
 
     @Override
     public Future<Void> append(StripeId stripe, NewEntries entries) {
         List<Event> sent = List.copyOf(entries.events());
         long bytes = sent.stream().mapToLong(event -> event.payload().length).sum();
-        NewEntries stored = new NewEntries(sent, entries.packs(), entries.sharedBefore());
+        NewEntries stored = new NewEntries(sent, entries.packs(), entries.packedBefore());
         bytesInFlight += bytes;
         Future<Void> answered = connection.send(
                 FakeLiveLog.Command.APPEND,

@@ -22,10 +22,10 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
         return new FakeEntry(new PageWalk.Entry(id, List.of(), id.entryId(), 0), EntryEnd.NONE, Buffer.buffer());
     }
 
-    public static FakeEntry plain(Event event, long sharedBefore) {
+    public static FakeEntry plain(Event event, long packedBefore) {
         return new FakeEntry(
                 new PageWalk.Entry(event.entry(), List.of(event), "", event.payload().length),
-                new EntryEnd(event.ordinal(), 1, sharedBefore),
+                new EntryEnd(event.ordinal(), 1, packedBefore),
                 Buffer.buffer());
     }
 
@@ -33,16 +33,16 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
     public static List<FakeEntry> of(NewEntries append) {
         if (append.packs().isEmpty()) {
             return append.events().stream()
-                    .map(event -> plain(event, append.sharedBefore()))
+                    .map(event -> plain(event, append.packedBefore()))
                     .toList();
         }
         List<FakeEntry> packs = new ArrayList<>();
-        long shared = append.sharedBefore();
+        long packed = append.packedBefore();
         for (Block block : append.packs()) {
             Event last = append.lastOf(block);
-            EntryEnd counts = new EntryEnd(last.ordinal(), block.count(), shared);
+            EntryEnd counts = new EntryEnd(last.ordinal(), block.count(), packed);
             packs.add(pack(last.entry(), counts, Buffer.buffer(block.bytes())));
-            shared = counts.sharedAfter();
+            packed = counts.packedAfter();
         }
         return packs;
     }
@@ -56,7 +56,7 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
                 text("c"),
                 text(counts.count()),
                 text("p"),
-                text(counts.sharedBefore()));
+                text(counts.packedBefore()));
         PageWalk.Entry read = new EntryDecoder().entry(multi(text(id.entryId()), fields));
         return new FakeEntry(
                 new PageWalk.Entry(read.id(), List.copyOf(read.events()), read.name(), read.bytes()), counts, block);

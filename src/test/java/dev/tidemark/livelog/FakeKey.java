@@ -210,6 +210,6 @@ final class FakeKey {
                 newest().id(),
                 lastGenerated,
                 events().stream().mapToLong(e -> 40 + e.payload().length).sum(),
-                newest().end().sharedAfter());
+                newest().end().packedAfter());
     }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 /** The part of the contract that is about packs. */
 public abstract class PackContract extends LiveLogContract {
     private StripeAppender appender;
-    private long shared;
+    private long packed;
 
     /** Removes one entry. */
     protected abstract void removeByOthers(StripeId from, Position entry);
@@ -43,24 +43,24 @@ public abstract class PackContract extends LiveLogContract {
     protected abstract void copyDamaged(StripeId from, StripeId to);
 
     /** Events in one pack. */
-    static NewEntries pack(long from, long through, long sharedBefore) {
-        return NewEntries.packed(0, events(from, through), sharedBefore, NewEntries.PACK_BYTES);
+    static NewEntries pack(long from, long through, long packedBefore) {
+        return NewEntries.packed(0, events(from, through), packedBefore, NewEntries.PACK_BYTES);
     }
 
     @CanIgnoreReturnValue
     private NewEntries append(NewEntries entries) {
         appender = appender == null ? withKey() : appender;
         await(onLoop(() -> appender.append(stripe, entries)));
-        shared = entries.sharedAfter();
+        packed = entries.packedAfter();
         return entries;
     }
 
     private void packed(long from, long through) {
-        append(pack(from, through, shared));
+        append(pack(from, through, packed));
     }
 
     private void plain(long from, long through) {
-        append(new NewEntries(events(from, through), List.of(), shared));
+        append(new NewEntries(events(from, through), List.of(), packed));
     }
 
     private LiveLogCensus census() {
@@ -85,7 +85,7 @@ public abstract class PackContract extends LiveLogContract {
         for (long next = 1; next < 30; ) {
             long last = next + random.nextInt(7);
             if (next == 1 || random.nextInt(3) > 0) {
-                append(NewEntries.packed(0, events(next, last), shared, 10 + random.nextInt(40)));
+                append(NewEntries.packed(0, events(next, last), packed, 10 + random.nextInt(40)));
             } else {
                 plain(next, last);
             }
@@ -101,7 +101,7 @@ public abstract class PackContract extends LiveLogContract {
                 model.put(at(last).next(), 0L);
             }
         }
-        assertTrue(shared > 0, "seed " + seed + " makes packs");
+        assertTrue(packed > 0, "seed " + seed + " makes packs");
         for (Position start : places) {
             List<Runnable> checks = new ArrayList<>();
             for (Position bound : places) {
@@ -195,7 +195,7 @@ public abstract class PackContract extends LiveLogContract {
         packed(1, 10);
         plain(11, 12);
         plain(13, 13);
-        assertEquals(9, state().shared());
+        assertEquals(9, state().packed());
         packed(14, 20);
         LiveLogState state = state();
         assertEquals(new LiveLogState(true, 20, at(1), at(20), at(20), state.bytes(), 15), state);
@@ -239,11 +239,11 @@ public abstract class PackContract extends LiveLogContract {
         for (long inside = 6; inside <= 10; inside++) {
             Position fence = at(inside);
             await(onLoop(() -> appender.fence(stripe, fence)));
-            assertEquals(Kind.ID_TOO_LOW, refusalOf(pack(6, 10, shared)));
+            assertEquals(Kind.ID_TOO_LOW, refusalOf(pack(6, 10, packed)));
             assertEquals(fence, state().lastGenerated());
         }
         addForeign(stripe, at(12));
-        assertEquals(Kind.ID_TOO_LOW, refusalOf(pack(11, 15, shared)));
+        assertEquals(Kind.ID_TOO_LOW, refusalOf(pack(11, 15, packed)));
         assertEquals(longs(1, 5), ordinals(all()));
         packed(13, 15);
         assertEquals(1, all().foreign());
@@ -265,7 +265,7 @@ public abstract class PackContract extends LiveLogContract {
         assertTrue(append(NewEntries.packed(0, events(2, 40), 0, 50)).packs().size() > 3);
         assertEquals(List.of(longs(1, 40), 0, at(40), false), shown(all()));
         assertEquals(new LiveLogCensus(true, 40, 1, 40), census());
-        assertEquals(shared, state().shared());
+        assertEquals(packed, state().packed());
     }
 
     @Test
@@ -287,7 +287,7 @@ public abstract class PackContract extends LiveLogContract {
         packed(1, 10);
         StripeId other = new StripeId(stream, 1);
         await(onLoop(() -> appender.create(other)));
-        await(onLoop(() -> appender.append(other, pack(11, 20, shared))));
+        await(onLoop(() -> appender.append(other, pack(11, 20, packed))));
         copyDamaged(other, stripe);
         assertEquals(at(20), state().last());
         packed(21, 22);

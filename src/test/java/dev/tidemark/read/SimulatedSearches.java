@@ -10,7 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.Search;
 import dev.tidemark.search.Searches;
-import dev.tidemark.search.SharedSieves;
+import dev.tidemark.search.SieveCache;
 import io.vertx.core.AsyncResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ final class SimulatedSearches {
     private final Mutant mutant;
     private final boolean mayFail;
     private final Reads reads;
-    private final SharedSieves sieves = new SharedSieves();
+    private final SieveCache sieves = new SieveCache();
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Runnable> checks = new ArrayList<>();
 

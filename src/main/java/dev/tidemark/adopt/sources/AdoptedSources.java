@@ -236,7 +236,7 @@ public final class AdoptedSources implements Sources {
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         verticles.forEach((name, verticle) -> {
-            if (!verticle.adopter().isIdle()) {
+            if (!verticle.adopter().isUnused()) {
                 verticle.adopter().warnings().forEach(warning -> warnings.add("source " + name + ": " + warning));
             }
             int waiting = verticle.waiting();

@@ -30,7 +30,7 @@ public final class OpenQueue {
     /** Free space that is needed for the library's table, and some more. */
     private static final long FREE_BYTES_MIN = 1 << 20;
 
-    private static final int IDLE_READERS_MAX = 4;
+    private static final int SPARE_READERS_MAX = 4;
     private static final Logger LOG = LoggerFactory.getLogger(OpenQueue.class);
 
     static {
@@ -48,7 +48,7 @@ public final class OpenQueue {
     private final int excerptBytesMax;
     private final boolean full;
     private final AtomicInteger users = new AtomicInteger(1);
-    private final ConcurrentLinkedDeque<RollFileReader> idle = new ConcurrentLinkedDeque<>();
+    private final ConcurrentLinkedDeque<RollFileReader> spare = new ConcurrentLinkedDeque<>();
     private final SearchMarks marks = new SearchMarks();
     private final FileHeads heads;
 
@@ -111,7 +111,7 @@ public final class OpenQueue {
     }
 
     /** True if only the owner holds the files open. */
-    public boolean isIdle() {
+    public boolean isUnused() {
         return users.get() == 1;
     }
 
@@ -129,14 +129,14 @@ public final class OpenQueue {
     }
 
     public RollFileReader borrow() {
-        RollFileReader reader = idle.pollFirst();
+        RollFileReader reader = spare.pollFirst();
         return reader == null ? new RollFileReader(queue, folder, heads, excerptBytesMax) : reader;
     }
 
     public void giveBack(RollFileReader reader) {
         reader.excerpt().trim();
-        if (idle.size() < IDLE_READERS_MAX) {
-            idle.addFirst(reader);
+        if (spare.size() < SPARE_READERS_MAX) {
+            spare.addFirst(reader);
         } else {
             reader.close();
         }
@@ -209,7 +209,7 @@ public final class OpenQueue {
             if (appender != null) {
                 appender.close();
             }
-            for (RollFileReader reader = idle.pollFirst(); reader != null; reader = idle.pollFirst()) {
+            for (RollFileReader reader = spare.pollFirst(); reader != null; reader = spare.pollFirst()) {
                 reader.close();
             }
             queue.close();

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   entry:  head's length | head | excerpts of the stream's whole archive, if the summary names this entry
- *   head:   kind | name | generation | time | idle from | attributes | note | summary                 (as {@link Fields})
+ *   head:   kind | name | generation | time | life from | attributes | note | summary                 (as {@link Fields})
  * </pre>
  *
  * @param timeMs creation of the stream; for {@link Kind#GONE}, the time of this entry
- * @param idleFromMs see {@link StreamRecord.Life}; apart from the attributes, so that many streams have the same ones
+ * @param lifeFromMs see {@link StreamRecord.Life}; apart from the attributes, so that many streams have the same ones
  * @param attributes see {@link RecordText#attributes}
  * @param note of an adopted stream's key; empty if there is none
  * @param summary see {@link Summary#encode}
@@ -31,7 +31,7 @@ record Head(
         String name,
         long generation,
         long timeMs,
-        long idleFromMs,
+        long lifeFromMs,
         String attributes,
         String note,
         byte[] summary) {
@@ -97,11 +97,11 @@ record Head(
     }
 
     Head with(Summary next) {
-        return new Head(kind, name, generation, timeMs, idleFromMs, attributes, note, next.encode());
+        return new Head(kind, name, generation, timeMs, lifeFromMs, attributes, note, next.encode());
     }
 
     Head withNote(String next) {
-        return new Head(kind, name, generation, timeMs, idleFromMs, attributes, next, summary);
+        return new Head(kind, name, generation, timeMs, lifeFromMs, attributes, next, summary);
     }
 
     Head tombstone() {
@@ -113,7 +113,7 @@ record Head(
     }
 
     boolean hasRecordOf(Head other) {
-        return kind == other.kind && idleFromMs == other.idleFromMs && attributes.equals(other.attributes);
+        return kind == other.kind && lifeFromMs == other.lifeFromMs && attributes.equals(other.attributes);
     }
 
     StreamId id() {
@@ -132,7 +132,7 @@ record Head(
                 parsed.revision(),
                 parsed.keyEnds(),
                 null,
-                life == null ? null : new StreamRecord.Life(idleFromMs, life.keyGoneMs()),
+                life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs()),
                 parsed.afterLoss());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
@@ -149,7 +149,7 @@ record Head(
                 .text(name)
                 .number(generation)
                 .number(timeMs);
-        head.number(idleFromMs).text(attributes).text(note).bytes(summary);
+        head.number(lifeFromMs).text(attributes).text(note).bytes(summary);
         byte[] first = new Fields().bytes(head.end()).end();
         byte[] entry = Arrays.copyOf(first, first.length + excerpts.length);
         System.arraycopy(excerpts, 0, entry, first.length, excerpts.length);

@@ -14,7 +14,7 @@ final class Row {
     // Guarded by this row.
     private String attributes = "";
     private String note = "";
-    private long idleFromMs;
+    private long lifeFromMs;
 
     /** Number of the stream's newest entry. */
     volatile long entry;
@@ -43,7 +43,7 @@ final class Row {
     }
 
     synchronized Head head() {
-        return new Head(kind, name, generation, createdMs, idleFromMs, attributes, note, summary);
+        return new Head(kind, name, generation, createdMs, lifeFromMs, attributes, note, summary);
     }
 
     /** @param copiedThrough the tier has the entries up to here */
@@ -58,15 +58,15 @@ final class Row {
         copied = entry <= copiedThrough ? null : copied;
     }
 
-    /** @param shared the head's attributes, as one object for all rows that have them */
-    synchronized void take(long number, Head head, String shared, long copiedThrough) {
+    /** @param interned the head's attributes, as one object for all rows that have them */
+    synchronized void take(long number, Head head, String interned, long copiedThrough) {
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
             copied = before.isBefore(Summary.decode(head.summary()).last()) ? before : Position.MAX;
         }
-        attributes = shared;
+        attributes = interned;
         note = head.note().isEmpty() ? "" : head.note();
-        idleFromMs = head.idleFromMs();
+        lifeFromMs = head.lifeFromMs();
         // Before the summary, so that nobody takes new events for those of an older entry,
         // or a tombstone for an empty stream.
         entry = number;

@@ -131,10 +131,10 @@ public final class OpenFiles {
     }
 
     /** Closes the files unless somebody uses them; false if somebody does. */
-    boolean closeIfIdle() {
+    boolean closeUnlessBusy() {
         synchronized (opening) {
             OpenQueue current = queue;
-            if (current != null && !current.isIdle()) {
+            if (current != null && !current.isUnused()) {
                 return false;
             }
             retire();

@@ -566,8 +566,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /** Closes the files unless somebody uses them; false if somebody does. */
-    public boolean closeIfIdle() {
-        return files.closeIfIdle();
+    public boolean closeUnlessBusy() {
+        return files.closeUnlessBusy();
     }
 
     @Override

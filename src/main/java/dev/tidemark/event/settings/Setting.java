@@ -103,7 +103,7 @@ public enum Setting {
         return this == STRIPES || this == ROLL || this == SPREAD;
     }
 
-    /** True for a time after which the server ends an idle stream. No default can set one, so no change of the configuration deletes a stream. */
+    /** True for a time after which the server ends a stream without appends. No default can set one, so no change of the configuration deletes a stream. */
     public boolean isLifetime() {
         return this == FINISH_AFTER_IDLE || this == EXPIRE_AFTER;
     }

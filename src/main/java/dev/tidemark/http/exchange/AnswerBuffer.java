@@ -16,25 +16,25 @@ public final class AnswerBuffer {
     /** Largest piece that is copied on the heap. For so few bytes, a copy outside the heap costs more than it saves. */
     static final int HEAP_COPY_BYTES_MAX = 8 << 10;
 
-    private final JsonOut shared = new JsonOut(HEAP_COPY_BYTES_MAX);
+    private final JsonOut reused = new JsonOut(HEAP_COPY_BYTES_MAX);
 
     /** An empty buffer for about so many bytes. */
     JsonOut lend(long bytes) {
         if (bytes > LENT_BYTES_MAX) {
             return new JsonOut(Math.toIntExact(bytes));
         }
-        shared.clear();
-        return shared;
+        reused.clear();
+        return reused;
     }
 
     /** An array that begins with the bytes of a piece, and that later answers don't change. */
     byte[] lasting(JsonOut piece) {
-        return piece == shared ? Arrays.copyOf(piece.array(), piece.length()) : piece.array();
+        return piece == reused ? Arrays.copyOf(piece.array(), piece.length()) : piece.array();
     }
 
     /** The same bytes for a socket. A large copy lies in pooled memory outside the heap, and the caller must release it. */
     ByteBuf lasting(JsonOut piece, ByteBufAllocator allocator) {
-        if (piece == shared && piece.length() > HEAP_COPY_BYTES_MAX) {
+        if (piece == reused && piece.length() > HEAP_COPY_BYTES_MAX) {
             try {
                 return allocator.directBuffer(piece.length()).writeBytes(piece.array(), 0, piece.length());
             } catch (OutOfMemoryError full) {

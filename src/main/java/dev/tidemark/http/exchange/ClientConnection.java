@@ -139,7 +139,7 @@ public final class ClientConnection implements Connections.Peer {
     }
 
     @Override
-    public long idleNs(long nowNs) {
+    public long unusedNs(long nowNs) {
         Exchange current = exchange;
         if (state == State.CLOSING) {
             return 0;

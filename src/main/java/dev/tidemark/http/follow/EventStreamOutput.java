@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class EventStreamOutput implements FollowOutput {
     private final Exchange exchange;
-    private final SharedEncoding shared;
+    private final EncodingCache encodings;
     private boolean begun;
 
-    EventStreamOutput(Exchange exchange, SharedEncoding shared) {
+    EventStreamOutput(Exchange exchange, EncodingCache encodings) {
         this.exchange = exchange;
-        this.shared = shared;
+        this.encodings = encodings;
     }
 
     @Override
@@ -29,7 +29,7 @@ final class EventStreamOutput implements FollowOutput {
             return;
         }
         try {
-            exchange.write(shared.serverSentEvents(events, exchange.peer.channel.alloc()));
+            exchange.write(encodings.serverSentEvents(events, exchange.peer.channel.alloc()));
         } catch (OutOfMemoryError full) {
             exchange.peer.abort();
         }

@@ -19,7 +19,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.search.SharedSieves;
+import dev.tidemark.search.SieveCache;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.http.impl.HttpUtils;
 import java.net.URI;
@@ -41,7 +41,7 @@ public final class FollowRoutes {
             "after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member", "filter", "wait");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
-    /** Followers have their turn with one in so many ticks, so that thousands of idle ones cost little. */
+    /** Followers have their turn with one in so many ticks, so that thousands of waiting ones cost little. */
     private static final int TICKS_A_TURN = 3;
 
     private static final String STOPPING = "the server is stopping";
@@ -51,8 +51,8 @@ public final class FollowRoutes {
     private final ClientLimits limits;
     private final HttpOptions options;
     private final Clock clock;
-    private final SharedEncoding shared = new SharedEncoding(figures);
-    private final SharedSieves sieves = new SharedSieves();
+    private final EncodingCache encodings = new EncodingCache(figures);
+    private final SieveCache sieves = new SieveCache();
     private final Set<FollowSession> followers = new HashSet<>();
     private int ticks;
     private boolean stopping;
@@ -87,7 +87,7 @@ public final class FollowRoutes {
         exchange.request.toWebSocket().onComplete(upgraded -> {
             if (upgraded.succeeded()) {
                 exchange.upgraded();
-                then.accept(upgraded.result(), new WebSocketOutput(upgraded.result(), shared, options, clock));
+                then.accept(upgraded.result(), new WebSocketOutput(upgraded.result(), encodings, options, clock));
             } else {
                 exchange.peer.close();
             }
@@ -125,7 +125,7 @@ public final class FollowRoutes {
     // ---- event stream
 
     public void eventStream(Exchange exchange) {
-        EventStreamOutput output = new EventStreamOutput(exchange, shared);
+        EventStreamOutput output = new EventStreamOutput(exchange, encodings);
         FollowSession session = new FollowSession(output, figures, exchange.outputMemory(), clock);
         exchange.onAbandoned(() -> session.finish(Closed.CLIENT));
         exchange.onInputEnd = () -> session.onceCaughtUp(() -> {
@@ -207,7 +207,7 @@ public final class FollowRoutes {
 
     public void tick(long nowNs) {
         // Encoded events are for followers that ask in the same moment. Don't keep memory that others may need.
-        shared.clear();
+        encodings.clear();
         sieves.clear();
         ticks++;
         if (ticks % TICKS_A_TURN != 0) {
@@ -254,6 +254,6 @@ public final class FollowRoutes {
                 socket.kill();
             }
         }
-        shared.close();
+        encodings.close();
     }
 }

@@ -42,7 +42,7 @@ final class WebSocketOutput implements FollowOutput {
 
     private final ServerWebSocket socket;
     private final ChannelHandlerContext channel;
-    private final SharedEncoding shared;
+    private final EncodingCache encodings;
     private final HttpOptions.Timeouts timeouts;
     private final boolean compression;
     private final TcpLiveness pulse;
@@ -59,9 +59,9 @@ final class WebSocketOutput implements FollowOutput {
     /** True if bytes have waited since the client last answered a ping. The next ping may then wait behind many events. */
     private boolean slow;
 
-    WebSocketOutput(ServerWebSocket socket, SharedEncoding shared, HttpOptions options, Clock clock) {
+    WebSocketOutput(ServerWebSocket socket, EncodingCache encodings, HttpOptions options, Clock clock) {
         this.socket = socket;
-        this.shared = shared;
+        this.encodings = encodings;
         timeouts = options.timeouts();
         compression = options.webSocketCompression();
         channel = ((WebSocketInternal) socket).channelHandlerContext();
@@ -98,7 +98,7 @@ final class WebSocketOutput implements FollowOutput {
     public void events(List<Slice> events, boolean batch) {
         boolean compressed = compression && channel.pipeline().get(WebSocketExtensionDecoder.class) != null;
         try {
-            write(shared.frames(events, batch, compressed, channel.alloc()));
+            write(encodings.frames(events, batch, compressed, channel.alloc()));
         } catch (OutOfMemoryError full) {
             kill();
         }

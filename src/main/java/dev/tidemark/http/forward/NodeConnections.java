@@ -53,7 +53,7 @@ final class NodeConnections {
     /** The address of a node, and the open connections to there. */
     private record Way(RequestOptions address, Set<Channel> open) {}
 
-    /** @param idleMs time after which the nodes close an idle connection */
+    /** @param idleMs time after which the nodes close an unused connection */
     NodeConnections(Vertx vertx, ShardMap shards, ForwardedHeaders headers, NodeTrust trust, long idleMs, Clock clock) {
         this.vertx = vertx;
         this.shards = shards;

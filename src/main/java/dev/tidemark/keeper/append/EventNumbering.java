@@ -44,10 +44,10 @@ public final class EventNumbering {
     public final VoidedOrdinals voided = new VoidedOrdinals();
 
     private long nextOrdinal = 1;
-    /** {@link NewEntries#sharedBefore} for the next append, and the same if all appends in flight fail. */
-    private long shared;
+    /** {@link NewEntries#packedBefore} for the next append, and the same if all appends in flight fail. */
+    private long packed;
 
-    private long sharedStored;
+    private long packedStored;
 
     /** @param memory tells where ids begin, and decides the places of events */
     public EventNumbering(StripeContext context, StripeMemory memory) {
@@ -71,8 +71,8 @@ public final class EventNumbering {
             context.reached(reservation.startMs());
         }
         nextOrdinal = opened.lastOrdinal + 1;
-        shared = opened.shared;
-        sharedStored = shared;
+        packed = opened.packed;
+        packedStored = packed;
         if (!opened.lost.equals(Position.ZERO)) {
             // The loss takes an ordinal that no event will have.
             context.published.passedOver = nextOrdinal;
@@ -136,14 +136,14 @@ public final class EventNumbering {
 
     /** Makes the entries of an append that has just got its ids. */
     public NewEntries entries(PendingAppend append, StripeAppender appender) {
-        append.entries = appender.entries(context.stripe, append.minted, shared);
-        shared = append.entries.sharedAfter();
+        append.entries = appender.entries(context.stripe, append.minted, packed);
+        packed = append.entries.packedAfter();
         return append.entries;
     }
 
     /** Notes that the live log has an append. */
     public void stored(PendingAppend append) {
-        sharedStored = append.entries.sharedAfter();
+        packedStored = append.entries.packedAfter();
     }
 
     /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */
@@ -240,7 +240,7 @@ public final class EventNumbering {
         voided.add(append.ordinals());
         if (noneInFlight) {
             nextOrdinal = voided.takeBack(nextOrdinal);
-            shared = sharedStored;
+            packed = packedStored;
         }
         publishVoided();
     }
@@ -253,7 +253,7 @@ public final class EventNumbering {
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());
         nextOrdinal = Math.max(lastOrdinal, context.published.passedOver) + 1;
-        shared = sharedStored;
+        packed = packedStored;
         for (PendingAppend append : notStored) {
             voided.giveBack(append.minted.get(0).voided());
             if (append.ordinals().last() < nextOrdinal) {

@@ -340,7 +340,7 @@ final class ProducerTable {
     }
 
     /** True if no writer has an open request. */
-    boolean isIdle() {
+    boolean isQuiet() {
         return turns.isEmpty() && waiting == 0;
     }
 

@@ -222,9 +222,9 @@ public final class AdoptedStripe extends StripeOwner {
     }
 
     @Override
-    public void retireIfIdle() {
+    public void retireIfUnused() {
         if (memory.isOpen()) {
-            memory.retireIfIdle(!stream.hasFollowers());
+            memory.retireIfUnused(!stream.hasFollowers());
             forgetLosses();
         }
     }

@@ -470,9 +470,9 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     @Override
-    public void retireIfIdle() {
+    public void retireIfUnused() {
         boolean resting = state == State.OPEN && queue.isEmpty() && !stream.hasFollowers();
-        guard(NONE, () -> memory.retireIfIdle(resting));
+        guard(NONE, () -> memory.retireIfUnused(resting));
     }
 
     @Override

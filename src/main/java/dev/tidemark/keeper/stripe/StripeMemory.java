@@ -78,7 +78,7 @@ public final class StripeMemory {
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
-        boolean movesWithTime = opened.windowed || stream.isShared();
+        boolean movesWithTime = opened.windowed || stream.isMerged();
         frontier = new StripeFrontier(
                 context,
                 queue,
@@ -352,7 +352,7 @@ public final class StripeMemory {
         advance();
         Position now = frontier().position();
         boolean settles = window != null && window.arrivals().hasAtOrBelow(now);
-        return settles || (stream.isShared() && now.isAfter(published));
+        return settles || (stream.isMerged() && now.isAfter(published));
     }
 
     /** True if time alone can move the frontier past an event. */
@@ -365,13 +365,13 @@ public final class StripeMemory {
     /** See {@link StripeOwner#tickMs}. A chunk is sealed at most a tenth of its time too late, or one tick. */
     long tickMs() {
         if (timeline == null) {
-            return Keeper.TICK_MS_IDLE;
+            return Keeper.TICK_MS_MAX;
         }
         if (movesWithTime()) {
             return Keeper.TICK_MS;
         }
         long sealingMs = Math.max(Keeper.TICK_MS, stream.settings().chunkDurationMs() / 10);
-        return timeline.hasActive() ? Math.min(Keeper.TICK_MS_SEALING, sealingMs) : Keeper.TICK_MS_IDLE;
+        return timeline.hasActive() ? Math.min(Keeper.TICK_MS_SEALING, sealingMs) : Keeper.TICK_MS_MAX;
     }
 
     /** Time until the active chunk is due, if nothing else waits for time to pass; at most a second, because settings may change. */
@@ -428,13 +428,13 @@ public final class StripeMemory {
      *
      * @param resting true if nothing is under way and there are no followers
      */
-    void retireIfIdle(boolean resting) {
+    void retireIfUnused(boolean resting) {
         if (context.published.isUsed || !resting) {
             context.published.isUsed = false;
             usedNs = context.clock.monotonicNs();
         }
-        boolean idle = context.sinceMs(usedNs) >= context.loop.limits.idleMs();
-        if (idle && !hasUnfolded()) {
+        boolean isDue = context.sinceMs(usedNs) >= context.loop.limits.idleMs();
+        if (isDue && !hasUnfolded()) {
             if (releaseFolded(0)) {
                 publish();
             }

@@ -66,8 +66,8 @@ public final class StripeOpening {
     public long lastOrdinal;
     /** Position above which new ids begin. */
     public Position lastPossible = Position.ZERO;
-    /** See {@link dev.tidemark.livelog.NewEntries#sharedBefore}. */
-    public long shared;
+    /** See {@link dev.tidemark.livelog.NewEntries#packedBefore}. */
+    public long packed;
     /** Position of the key before the opening. */
     Position keyPosition = Position.ZERO;
     /** Last position of events that may be lost after all others; {@link Position#ZERO} if nothing suggests a loss. */
@@ -159,7 +159,7 @@ public final class StripeOpening {
                 .startAbove()
                 .compose(there -> newestOrdinal(there).compose(newestOrdinal -> {
                     keyPosition = there.lastGenerated();
-                    shared = there.shared();
+                    packed = there.packed();
                     lost = context.stream.createdHere() || finish != null
                             ? Position.ZERO
                             : lostAtEnd(there, newestOrdinal);

@@ -63,7 +63,7 @@ public abstract class StripeOwner {
     /** Called several times a second, for sealing, deadlines and retries. */
     public abstract void tick();
 
-    /** Longest pause until the next tick; {@link Keeper#TICK_MS_IDLE} if nothing here waits for time to pass. */
+    /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if nothing here waits for time to pass. */
     public abstract long tickMs();
 
     /** Time from now in which no tick is needed, unless the keeper is asked to watch the stripe again. */
@@ -76,8 +76,8 @@ public abstract class StripeOwner {
         return queue.isQuiet();
     }
 
-    /** See {@link StripeMemory#retireIfIdle}. */
-    public abstract void retireIfIdle();
+    /** See {@link StripeMemory#retireIfUnused}. */
+    public abstract void retireIfUnused();
 
     /** True if nothing is lost when this owner is closed now; see {@link dev.tidemark.keeper.Keepers#rest}. */
     public boolean mayRest(@Nullable Position folded, Position lostThrough) {

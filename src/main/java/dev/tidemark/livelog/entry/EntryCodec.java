@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *   body       hash of the request's body, 32 hex digits                            first event of a request with pid or key
  *   ids        ids of the request's events ({@link RequestIds})                     with body, unless it is just this event's id
  *   void       ordinals that refused appends used up before it: 5-8,11-11           if there are any
- *   p          {@link NewEntries#sharedBefore}, decimal                             unless 0
+ *   p          {@link NewEntries#packedBefore}, decimal                             unless 0
  * </pre>
  *
  * A pack is one entry with several events:
@@ -64,7 +64,7 @@ public final class EntryCodec {
     static final int BODY = 10;
     static final int IDS = 11;
     static final int VOID = 12;
-    static final int SHARED = 13;
+    static final int PACKED = 13;
     static final int BLOCK = 14;
     static final int COUNT = 15;
 
@@ -116,8 +116,8 @@ public final class EntryCodec {
     }
 
     /** The name of the field that counts the events without an entry of their own. It stands behind those of a shape. */
-    public static byte[] sharedName() {
-        return NAMES.get(SHARED);
+    public static byte[] packedName() {
+        return NAMES.get(PACKED);
     }
 
     /** Adds the names of a shape's fields. */

@@ -80,7 +80,7 @@ public final class EntryDecoder {
             return new EntryEnd(
                     number(EntryCodec.ORDINAL),
                     packed ? block().count() : 1,
-                    has(EntryCodec.SHARED) ? Math.max(0, number(EntryCodec.SHARED)) : 0);
+                    has(EntryCodec.PACKED) ? Math.max(0, number(EntryCodec.PACKED)) : 0);
         } catch (LiveLogException foreign) {
             return EntryEnd.NONE;
         }

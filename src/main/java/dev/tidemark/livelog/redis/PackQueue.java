@@ -151,12 +151,12 @@ final class PackQueue {
             NewEntries entries = append.entries;
             request.arg(Digits.ofEntryId(entries.events().get(0).entry()));
             request.arg(entries.packs().size());
-            long shared = entries.sharedBefore();
+            long packed = entries.packedBefore();
             for (Block pack : entries.packs()) {
                 Event last = entries.lastOf(pack);
                 request.arg(Digits.ofEntryId(last.entry())).arg(pack.bytes());
-                request.arg(last.ordinal()).arg(pack.count()).arg(shared);
-                shared += pack.count() - 1;
+                request.arg(last.ordinal()).arg(pack.count()).arg(packed);
+                packed += pack.count() - 1;
             }
         }
         return request;

@@ -56,10 +56,10 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     }
 
     @Override
-    public NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
+    public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
         return events.size() >= NewEntries.PACKED_MIN && mayPack.getAsBoolean()
-                ? NewEntries.packed(stripe.index(), events, sharedBefore, NewEntries.PACK_BYTES)
-                : new NewEntries(events, List.of(), sharedBefore);
+                ? NewEntries.packed(stripe.index(), events, packedBefore, NewEntries.PACK_BYTES)
+                : new NewEntries(events, List.of(), packedBefore);
     }
 
     @Override
@@ -68,20 +68,20 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
             return packs.append(key(stripe), entries);
         }
         List<Event> events = entries.events();
-        long shared = entries.sharedBefore();
+        long packed = entries.packedBefore();
         Request request;
         if (events.size() == 1) {
             request = Request.cmd(Command.XADD).arg(key(stripe)).arg(NOMKSTREAM);
             EntryCodec.addEntry(events.get(0), request);
-            if (shared > 0) {
-                request.arg(EntryCodec.sharedName()).arg(Digits.of(shared));
+            if (packed > 0) {
+                request.arg(EntryCodec.packedName()).arg(Digits.of(packed));
             }
-        } else if (Scripts.argumentCount(events, shared) > Scripts.ARGUMENTS_MAX) {
+        } else if (Scripts.argumentCount(events, packed) > Scripts.ARGUMENTS_MAX) {
             return link.context()
                     .failedFuture(new LiveLogException(
                             Kind.REFUSED, "Redis takes no batch of " + events.size() + " events with so many fields"));
         } else {
-            request = Scripts.append(appendSha1, key(stripe), events, shared);
+            request = Scripts.append(appendSha1, key(stripe), events, packed);
         }
         return link.write(request, wireBytes(events)).map(added -> {
             if (added == null) {

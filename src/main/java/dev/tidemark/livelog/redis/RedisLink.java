@@ -191,7 +191,7 @@ public final class RedisLink {
         return this;
     }
 
-    /** Asks Redis something on an idle connection now and then, because the client closes a connection on which nothing comes in. */
+    /** Asks Redis something on an unused connection now and then, because the client closes a connection on which nothing comes in. */
     private void ping() {
         if (isOpen() && queue.isEmpty()) {
             send(Request.cmd(Command.PING)).onFailure(error -> LOG.debug("No answer to a PING", error));

@@ -57,7 +57,7 @@ public final class RedisLiveLog implements LiveLog {
     private final LiveLogKeys keys;
     private final PrefixOwner owner;
     private final Clock clock;
-    private final SharedConnections connections;
+    private final CommandConnections connections;
     private final AtomicBoolean beating = new AtomicBoolean();
     /** The timer of the beat; negative before {@link #open}. */
     private volatile long beat = -1;
@@ -85,7 +85,7 @@ public final class RedisLiveLog implements LiveLog {
         // The primary of a Redis Cluster stops by itself when it is cut off.
         this.replicas =
                 new Replicas(settings.safety(), owner.isChosen() && lookup != null && !lookup.isCluster(), clock);
-        this.connections = new SharedConnections(
+        this.connections = new CommandConnections(
                 vertx,
                 settings,
                 clock,
@@ -169,10 +169,10 @@ public final class RedisLiveLog implements LiveLog {
 
     private void beat() {
         if (beating.compareAndSet(false, true)) {
-            use(shared -> owner.beat(shared.link).compose(written -> {
+            use(redis -> owner.beat(redis.link).compose(written -> {
                         heardNs = clock.monotonicNs();
                         return replicas.areWanted()
-                                ? countReplicas(shared.link).compose(counted -> vote(shared.link))
+                                ? countReplicas(redis.link).compose(counted -> vote(redis.link))
                                 : Future.succeededFuture();
                     }))
                     .onComplete(done -> beating.set(false));
@@ -202,12 +202,12 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<RedisFacts> facts() {
-        return use(shared -> RedisFacts.ask(shared.link));
+        return use(redis -> RedisFacts.ask(redis.link));
     }
 
     @Override
     public Future<RedisFacts> memory() {
-        return use(shared -> RedisFacts.askMemory(shared.link));
+        return use(redis -> RedisFacts.askMemory(redis.link));
     }
 
     @Override
@@ -239,17 +239,17 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<LiveLogPage> range(StripeId stripe, Position after, Position through, int count) {
-        return use(shared -> shared.range(stripe, after, through, count));
+        return use(redis -> redis.range(stripe, after, through, count));
     }
 
     @Override
     public Future<LiveLogPage> rangeReverse(StripeId stripe, Position before, Position from, int count) {
-        return use(shared -> shared.rangeReverse(stripe, before, from, count));
+        return use(redis -> redis.rangeReverse(stripe, before, from, count));
     }
 
     @Override
     public Future<LiveLogState> state(StripeId stripe) {
-        return use(shared -> shared.state(stripe));
+        return use(redis -> redis.state(stripe));
     }
 
     @Override
@@ -329,7 +329,7 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     Future<Map<String, String>> fields(String hash) {
-        return use(shared -> HashScan.read(shared.link, hash));
+        return use(redis -> HashScan.read(redis.link, hash));
     }
 
     /** Reads names and values, which come in turn. Don't look them up by name: the client searches the whole answer for each one. */
@@ -381,8 +381,8 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<Void> confirmClaim() {
-        return use(shared -> {
-            RedisLink link = shared.link;
+        return use(redis -> {
+            RedisLink link = redis.link;
             // Newer versions of Redis wait only for what the same connection has written.
             Future<Void> written = owner.beat(link);
             return link.ask(Request.cmd(Command.ROLE))
@@ -444,11 +444,11 @@ public final class RedisLiveLog implements LiveLog {
 
     /** Gives null if Redis forbids the command. */
     Future<@Nullable Response> ask(Request request) {
-        return use(shared -> shared.link.ask(request));
+        return use(redis -> redis.link.ask(request));
     }
 
     Future<@Nullable Response> send(Request request) {
-        return use(shared -> shared.link.send(request));
+        return use(redis -> redis.link.send(request));
     }
 
     /**
@@ -456,10 +456,10 @@ public final class RedisLiveLog implements LiveLog {
      * has no other source.
      */
     private Future<Void> sendAll(List<Request> requests) {
-        return use(shared -> {
+        return use(redis -> {
             List<Future<?>> answers = new ArrayList<>();
             for (Request request : requests) {
-                answers.add(owner.isChosen() ? shared.link.write(request, 0) : shared.link.send(request));
+                answers.add(owner.isChosen() ? redis.link.write(request, 0) : redis.link.send(request));
             }
             return Future.join(answers).mapEmpty();
         });
@@ -475,7 +475,7 @@ public final class RedisLiveLog implements LiveLog {
             // The next owner watches no beat, and clients may wait for it.
             return connections.close();
         }
-        Future<Void> released = use(shared -> owner.release(shared.link));
+        Future<Void> released = use(redis -> owner.release(redis.link));
         return Future.any(released, vertx.timer(RELEASE_MS)).transform(done -> connections.close());
     }
 

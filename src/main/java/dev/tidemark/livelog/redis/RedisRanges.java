@@ -183,7 +183,7 @@ class RedisRanges implements LiveLogReader {
                 last == null ? Position.ZERO : EntryDecoder.entryId(last),
                 position(stream.get("last-generated-id").toBuffer()),
                 bytes,
-                end.sharedAfter());
+                end.packedAfter());
     }
 
     /** Reads an entry id in an answer of Redis. */

@@ -170,15 +170,15 @@ public final class Scripts {
             if owner(KEYS[1], ARGV[1]) ~= ARGV[1] then
               return redis.error_reply('WRONGKEY ' .. KEYS[1] .. ' is not the live log of its stream')
             end
-            local shared = 0
+            local packed = 0
             if ARGV[2] ~= '0-0' then
               local last = counts('XREVRANGE', '(' .. ARGV[2], '-')
               if tonumber(last[3]) then
                 local first = counts('XRANGE', '-', '+')
-                shared = tonumber(last[3]) + (tonumber(last[2]) or 1) - 1 - (tonumber(first[3]) or 0)
+                packed = tonumber(last[3]) + (tonumber(last[2]) or 1) - 1 - (tonumber(first[3]) or 0)
               end
             end
-            return redis.call('XTRIM', KEYS[1], 'MINID', '=', ARGV[2]) + math.max(0, shared)
+            return redis.call('XTRIM', KEYS[1], 'MINID', '=', ARGV[2]) + math.max(0, packed)
             """;
 
     /**
@@ -342,12 +342,12 @@ public final class Scripts {
     }
 
     /** Number of arguments that {@link #append} needs for these events. */
-    public static long argumentCount(List<Event> events, long shared) {
+    public static long argumentCount(List<Event> events, long packed) {
         long count = 3;
         int last = 0;
         for (Event event : events) {
             int shape = EntryCodec.shape(event);
-            int width = Integer.bitCount(shape) + Long.signum(shared);
+            int width = Integer.bitCount(shape) + Long.signum(packed);
             count += 1 + width + (shape == last ? 0 : 2 + width);
             last = shape;
         }
@@ -357,9 +357,9 @@ public final class Scripts {
     /**
      * {@code EVALSHA} of {@link #APPEND}.
      *
-     * @param shared see {@link dev.tidemark.livelog.NewEntries#sharedBefore}
+     * @param packed see {@link dev.tidemark.livelog.NewEntries#packedBefore}
      */
-    public static Request append(byte[] sha1, byte[] key, List<Event> events, long shared) {
+    public static Request append(byte[] sha1, byte[] key, List<Event> events, long packed) {
         Request request = Request.cmd(Command.EVALSHA).arg(sha1).arg(ONE).arg(key);
         int from = 0;
         while (from < events.size()) {
@@ -368,15 +368,15 @@ public final class Scripts {
             while (to < events.size() && EntryCodec.shape(events.get(to)) == shape) {
                 to++;
             }
-            request.arg(Digits.of(to - from)).arg(Digits.of(Integer.bitCount(shape) + Long.signum(shared)));
+            request.arg(Digits.of(to - from)).arg(Digits.of(Integer.bitCount(shape) + Long.signum(packed)));
             EntryCodec.addNames(shape, request);
-            if (shared > 0) {
-                request.arg(EntryCodec.sharedName());
+            if (packed > 0) {
+                request.arg(EntryCodec.packedName());
             }
             for (Event event : events.subList(from, to)) {
                 EntryCodec.addValues(event, shape, request);
-                if (shared > 0) {
-                    request.arg(Digits.of(shared));
+                if (packed > 0) {
+                    request.arg(Digits.of(packed));
                 }
             }
             from = to;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisSources implements SourceLink.Connector {
     private static final int CONNECT_MS = 3_000;
-    /** Longest silence of Redis while it owes an answer. An idle connection is asked about as often. */
+    /** Longest silence of Redis while it owes an answer. An unused connection is asked about as often. */
     private static final int SILENCE_MS = 5_000;
 
     private final Vertx vertx;

@@ -256,7 +256,7 @@ public class StreamSource {
      * Makes sure that memory and archive know what there is. False if the live log is away, so that only archived events can be given.
      * Fails if the stream is gone, or if the archive can't be opened either.
      *
-     * <p>After true the snapshot may still not be open, because an idle stream can retire again at once. The caller tries again then.
+     * <p>After true the snapshot may still not be open, because an unused stream can retire again at once. The caller tries again then.
      */
     public Future<Boolean> open() {
         if (snapshot().isOpen()) {

@@ -55,7 +55,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     private final Channel channel;
     private final ChannelHandlerContext output;
     private final OutputWatch watch;
-    private final Shared shared;
+    private final OfEdge ofEdge;
     private final LargeRequest large;
     private final Context context = Vertx.currentContext();
     private final Thread eventLoop = Thread.currentThread();
@@ -82,7 +82,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
      * @param pingMs time without any answer after which a client's machine is lost
      * @param closeMs time that a client has to take the last answer
      */
-    public record Shared(
+    public record OfEdge(
             Function<Answer, Future<Void>> commands,
             Connections connections,
             ClientLimits limits,
@@ -93,18 +93,18 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             Clock clock) {}
 
     /** A connection that was just made. */
-    public RespConnection(NetSocketInternal socket, Client client, Shared shared) {
+    public RespConnection(NetSocketInternal socket, Client client, OfEdge ofEdge) {
         this.client = client;
-        this.shared = shared;
-        memory = shared.connections.memory;
+        this.ofEdge = ofEdge;
+        memory = ofEdge.connections.memory;
         output = socket.channelHandlerContext();
         channel = output.channel();
-        watch = new OutputWatch(channel, shared.pingMs, shared.pingMs);
-        intake = new Intake(channel, shared.connections, this::inputEnded);
+        watch = new OutputWatch(channel, ofEdge.pingMs, ofEdge.pingMs);
+        intake = new Intake(channel, ofEdge.connections, this::inputEnded);
         commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
-                shared.bodies, shared.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
-        sinceNs = shared.clock.monotonicNs();
+                ofEdge.bodies, ofEdge.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
+        sinceNs = ofEdge.clock.monotonicNs();
         socket.messageHandler(this::take);
         socket.closeHandler(v -> leave());
     }
@@ -114,7 +114,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         int waitingMax = memory.waitingBytesMax();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(waitingMax / 2, waitingMax));
         intake.install();
-        if (shared.writing != null) {
+        if (ofEdge.writing != null) {
             channel.config()
                     .setRecvByteBufAllocator(
                             new AdaptiveRecvByteBufAllocator(2_048, 2_048, READ_BYTES_MAX).maxMessagesPerRead(1));
@@ -136,13 +136,13 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public int addBytesMax() {
-        Limits writing = shared.writing;
+        Limits writing = ofEdge.writing;
         return Math.max(RequestParser.BYTES_MAX, writing != null && client.isWriter() ? writing.bodyBytesMax() : 0);
     }
 
     @Override
     public int joinedMax() {
-        return shared.writing != null && client.isKnown() ? shared.writing.batchEventsMax() : 1;
+        return ofEdge.writing != null && client.isKnown() ? ofEdge.writing.batchEventsMax() : 1;
     }
 
     @Override
@@ -158,12 +158,12 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             throw noRoom();
         }
         if (commands.bytes() + large.bytes() > before) {
-            sinceNs = shared.clock.monotonicNs();
+            sinceNs = ofEdge.clock.monotonicNs();
         }
     }
 
     private boolean isWriter() {
-        return shared.writing != null && client.isWriter();
+        return ofEdge.writing != null && client.isWriter();
     }
 
     /** Counts a request beside the open transaction. A small one always has room, so that a transaction can end. */
@@ -215,10 +215,10 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     Future<Void> run(Answer begun) {
         begun.keeps(0);
         try {
-            if (shared.limits.countsBytes() && !begun.addsInTransaction()) {
-                shared.limits.checkBytes(client.identity());
+            if (ofEdge.limits.countsBytes() && !begun.addsInTransaction()) {
+                ofEdge.limits.checkBytes(client.identity());
             }
-            return shared.commands.apply(begun);
+            return ofEdge.commands.apply(begun);
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
@@ -240,9 +240,9 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         if (ended.out.length() > 0) {
             send(ended.out.take());
         }
-        if (shared.limits.countsBytes()) {
+        if (ofEdge.limits.countsBytes()) {
             // The bytes of a queued request were counted when it came.
-            shared.limits.used(client.identity(), (ended == answer ? ended.requestBytes : 0) + sentBytes);
+            ofEdge.limits.used(client.identity(), (ended == answer ? ended.requestBytes : 0) + sentBytes);
         }
         sentBytes = 0;
         return true;
@@ -253,7 +253,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             return;
         }
         answer = null;
-        sinceNs = shared.clock.monotonicNs();
+        sinceNs = ofEdge.clock.monotonicNs();
         large.release();
         commands.hold(Math.min(commands.bytes(), client.queuedBytes()));
         intake.keepsEvents(0);
@@ -356,7 +356,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Drops the answer under way, and takes no further request. */
     private void leave() {
         if (closingNs == 0) {
-            closingNs = Math.max(1, shared.clock.monotonicNs());
+            closingNs = Math.max(1, ofEdge.clock.monotonicNs());
         }
         Answer left = answer;
         answer = null;
@@ -386,7 +386,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     }
 
     @Override
-    public long idleNs(long nowNs) {
+    public long unusedNs(long nowNs) {
         Answer current = answer;
         if (closingNs != 0 || (current != null && !current.isBlocked)) {
             return 0;
@@ -397,7 +397,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Cuts the client off if it takes nothing, or is gone. */
     public void tick(long nowNs) {
         intake.count();
-        boolean late = closingNs != 0 && nowNs - closingNs >= shared.closeMs * 1_000_000;
+        boolean late = closingNs != 0 && nowNs - closingNs >= ofEdge.closeMs * 1_000_000;
         if (late || watch.isStuck(answer != null, true, nowNs)) {
             abort();
         } else if (answer == null

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets an idle process give heap back to the system. By itself the JVM does so only when garbage is collected, and a server without load
+ * Lets a process without load give heap back to the system. By itself the JVM does so only when garbage is collected, and a server without load
  * doesn't collect any. The added collection is concurrent, and comes only if there was none for a while. Afterwards at most as much heap is
  * free as is in use.
  */

@@ -20,7 +20,7 @@ final class OwnerLook {
     /** Longer than the pause between two beats, and shorter than the distance that a successor keeps from our ids. */
     private static final long RECENT_NS = 2_000_000_000L;
 
-    private static final long IDLE_NS = 60_000_000_000L;
+    private static final long SELDOM_NS = 60_000_000_000L;
 
     private final TierOwner owner;
     private final Clock clock;
@@ -48,9 +48,9 @@ final class OwnerLook {
         unlessWithin(RECENT_NS);
     }
 
-    /** Looks once in a while, so that an idle server learns of a successor too. */
+    /** Looks once in a while, so that a server without load learns of a successor too. */
     void nowAndThen() throws IOException {
-        unlessWithin(IDLE_NS);
+        unlessWithin(SELDOM_NS);
     }
 
     private synchronized void unlessWithin(long ageNsMax) throws IOException {

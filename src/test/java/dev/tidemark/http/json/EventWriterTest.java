@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.http.FakeStream;
+import dev.tidemark.http.follow.EncodingCache;
 import dev.tidemark.http.follow.FollowFigures;
-import dev.tidemark.http.follow.SharedEncoding;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.vertx.core.json.JsonArray;
@@ -130,7 +130,7 @@ class EventWriterTest {
 
     @Test
     void sharedBytesAreEncodedOnceAndFreedWhenTheLastOneIsDone() {
-        SharedEncoding shared = new SharedEncoding(new FollowFigures());
+        EncodingCache shared = new EncodingCache(new FollowFigures());
         List<Slice> list = stream.last(3);
         ByteBuf one = shared.frames(list, false, false, UnpooledByteBufAllocator.DEFAULT);
         ByteBuf two = shared.frames(list, false, false, UnpooledByteBufAllocator.DEFAULT);

@@ -417,6 +417,6 @@ class ProducerTableTest {
         }
         all.forEach(one -> one.append.fail(Problem.unavailable(Problem.Stored.NO, "refused")));
         assertNull(next());
-        assertTrue(table.isIdle());
+        assertTrue(table.isQuiet());
     }
 }

@@ -27,7 +27,7 @@ class ForeignEntryCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {20, Keeper.TICK_MS_IDLE})
+    @ValueSource(longs = {20, Keeper.TICK_MS_MAX})
     void aRoundTakesAsLongWhetherItsKeeperIsBusyOrNot(long tickMs) {
         tickFor(2_000, tickMs);
         tickFor(4_000, tickMs);
@@ -36,7 +36,7 @@ class ForeignEntryCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {20, Keeper.TICK_MS_IDLE})
+    @ValueSource(longs = {20, Keeper.TICK_MS_MAX})
     void noRoundBeginsSoonerThanTwoSecondsAfterTheOneBefore(long tickMs) {
         stripes.subList(3, 200).clear();
         tickFor(10_000, tickMs);

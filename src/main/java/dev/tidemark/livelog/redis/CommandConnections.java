@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The few connections that reads, trims and admin commands share. Any thread. */
-final class SharedConnections {
+final class CommandConnections {
 
     /** Time after a failed attempt to connect, in which calls fail with the same error. */
     private static final long RETRY_AFTER_MS = 100;
@@ -30,7 +30,7 @@ final class SharedConnections {
     private volatile boolean closed;
 
     /** @param connect makes a connection on the caller's event loop */
-    SharedConnections(Vertx vertx, RedisSettings settings, Clock clock, Supplier<Future<RedisRanges>> connect) {
+    CommandConnections(Vertx vertx, RedisSettings settings, Clock clock, Supplier<Future<RedisRanges>> connect) {
         this.vertx = vertx;
         this.settings = settings;
         this.clock = clock;
@@ -48,7 +48,7 @@ final class SharedConnections {
     }
 
     /**
-     * Calls {@code command} with a shared connection, on its event loop; the answer comes on the caller's context. There is no pool to wait
+     * Calls {@code command} with one of the connections, on its event loop; the answer comes on the caller's context. There is no pool to wait
      * for: a call goes to the connection with the fewest calls. If that one has too many, the call is refused at once. If that one is
      * closed, a new connection is made.
      */
@@ -70,7 +70,7 @@ final class SharedConnections {
         return promise.future();
     }
 
-    /** One shared connection on an event loop of its own, or the attempt to make one. */
+    /** One connection on an event loop of its own, or the attempt to make one. */
     private final class Slot {
         private final ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
         /** Number of unanswered calls; any thread. */
@@ -97,7 +97,7 @@ final class SharedConnections {
         Future<Void> close() {
             Promise<Void> done = Promise.promise();
             context.runOnContext(none -> {
-                link.onSuccess(shared -> shared.link.close());
+                link.onSuccess(redis -> redis.link.close());
                 done.complete();
             });
             return done.future();

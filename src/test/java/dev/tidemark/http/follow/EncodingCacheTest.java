@@ -20,11 +20,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-class SharedEncodingTest {
+class EncodingCacheTest {
     private static final ByteBufAllocator ALLOCATOR = UnpooledByteBufAllocator.DEFAULT;
 
     private final FollowFigures figures = new FollowFigures();
-    private final SharedEncoding shared = new SharedEncoding(figures);
+    private final EncodingCache shared = new EncodingCache(figures);
     private final FakeStream stream = new FakeStream("s", 1).withNumbers(100, 200);
 
     @AfterEach

@@ -17,7 +17,7 @@ import java.util.Map;
  * Several lists are kept, because several streams take turns, and some followers of a stream are a little behind the others. Owned by one
  * event loop.
  */
-public final class SharedEncoding {
+public final class EncodingCache {
     private static final int KEPT_MAX = 8;
     private static final long KEPT_BYTES_MAX = 4 << 20;
     /** Size from which lines are shared outside the heap. Fewer bytes are cheaper to copy for each follower. */
@@ -38,7 +38,7 @@ public final class SharedEncoding {
 
     private long keptBytes;
 
-    public SharedEncoding(FollowFigures figures) {
+    public EncodingCache(FollowFigures figures) {
         this.figures = figures;
     }
 

@@ -12,19 +12,19 @@ import java.util.Map;
  * The filters of one event loop's followers. Followers with the same filter that get the same list of events share the result, and so its
  * encoding too.
  */
-public final class SharedSieves {
-    private final Map<Key, Shared> sieves = new HashMap<>();
+public final class SieveCache {
+    private final Map<Key, Entry> sieves = new HashMap<>();
 
     private record Key(StreamName name, String filter) {}
 
     /** The sieve of one filter in one stream, with its last result. */
-    static final class Shared {
+    static final class Entry {
         private final Sieve sieve;
         private int followers;
         private List<Slice> searched = List.of();
         private List<Slice> kept = List.of();
 
-        private Shared(Filter filter) {
+        private Entry(Filter filter) {
             sieve = new Sieve(filter);
         }
 
@@ -39,14 +39,14 @@ public final class SharedSieves {
         }
     }
 
-    Shared join(Search search) {
-        Shared shared = sieves.computeIfAbsent(key(search), first -> new Shared(search.filter()));
-        shared.followers++;
-        return shared;
+    Entry join(Search search) {
+        Entry entry = sieves.computeIfAbsent(key(search), first -> new Entry(search.filter()));
+        entry.followers++;
+        return entry;
     }
 
-    void leave(Search search, Shared shared) {
-        if (--shared.followers == 0) {
+    void leave(Search search, Entry entry) {
+        if (--entry.followers == 0) {
             sieves.remove(key(search));
         }
     }
@@ -57,9 +57,9 @@ public final class SharedSieves {
 
     /** Forgets the last results, which hold on to chunks. */
     public void clear() {
-        for (Shared shared : sieves.values()) {
-            shared.searched = List.of();
-            shared.kept = List.of();
+        for (Entry entry : sieves.values()) {
+            entry.searched = List.of();
+            entry.kept = List.of();
         }
     }
 }
