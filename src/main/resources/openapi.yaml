@@ -518,6 +518,9 @@ paths:
       description: |
         Divides a range into buckets of equal length, and counts the events by the times of their ids, provisional ones too. The server
         reads at most 1,000 events or 256 KiB at each end of a bucket, and at 32 more places. Larger buckets are estimated from ordinals.
+        An estimate is off where events were lost or appends refused. An acceptance window blurs it by up to a window's events. With
+        stripes or members, events may be counted in a nearby bucket, or missed where a stripe's writing begins or ends. Provisional events
+        are counted up to 100,000 or 32 MiB; beyond that, their buckets aren't complete.
         An adopted stream whose ids aren't times gets 400.
       parameters:
         - name: from

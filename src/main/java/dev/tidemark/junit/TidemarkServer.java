@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>The JVM of the tests needs some flags, which the README shows. Without them the start fails and names them.
+ * <p>The JVM of the tests needs some flags, which docs/testing.md shows. Without them the start fails and names them.
  *
  * <p>Nested classes share the server of their outer class. From the first start on, files that the process creates are private to its user.
  */

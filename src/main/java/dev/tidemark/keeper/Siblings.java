@@ -12,6 +12,10 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>After a kill, a member's ids begin some seconds ahead of the clock. The other members follow, or their newer events would sort below its
  * older ones. If ids then stood still until the clock arrives, they wouldn't tell which of two members had an event first. So the time of ids
  * goes on slowly, and all members compute it from their clocks and one shared number: the time at which the clock catches up.
+ *
+ * <p>No member uses such ids before all have heard of them, with two exceptions. A new owner that gets no response within half a second
+ * follows its own clock until it hears from the others. And if Redis has lost a member's newest events, the others' ids move to the end of
+ * the gap, and show no order until all have heard of it.
  */
 public final class Siblings {
     /** Milliseconds of the clock for one millisecond of ids, while these are ahead. */

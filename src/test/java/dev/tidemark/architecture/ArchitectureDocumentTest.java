@@ -3,6 +3,7 @@ package dev.tidemark.architecture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.manual.Page;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -22,15 +24,10 @@ class ArchitectureDocumentTest {
     private static final Pattern TABLE_PACKAGE = Pattern.compile("^\\| `([a-z]+)` \\|");
     private static final Pattern CLASS_NAME = Pattern.compile("`(?:[a-z]+\\.)?([A-Z][A-Za-z]+)(?:\\.[A-Z][A-Za-z]+)?`");
 
-    /** Rows with three columns, the last of which names tests. */
-    private static final Pattern SHOWN_BY = Pattern.compile("^\\|[^|]+\\|[^|]+\\| (`\\w+IT`(?:, `\\w+IT`)*) \\|$");
+    private static final Pattern FAILURE_TAG = Pattern.compile("@Tag\\(\"failure-(\\d+)\"\\)");
 
     private static List<String> document() throws IOException {
         return Files.readAllLines(Path.of("ARCHITECTURE.md"));
-    }
-
-    private static List<String> failures() throws IOException {
-        return Files.readAllLines(Path.of("docs/failures.md"));
     }
 
     @Test
@@ -62,7 +59,6 @@ class ArchitectureDocumentTest {
         }
         int named = 0;
         List<String> lines = new ArrayList<>(document());
-        lines.addAll(failures());
         lines.addAll(Files.readAllLines(Path.of("docs/design.md")));
         for (String line : lines) {
             Matcher matcher = CLASS_NAME.matcher(line);
@@ -79,26 +75,17 @@ class ArchitectureDocumentTest {
     /** The rows of the first table of failures, in its order: each has a test on a real Redis and real files that is tagged with its number. */
     @Test
     void everyFailureIsShownByATest() throws IOException {
-        int row = 0;
-        for (String line :
-                failures().stream().takeWhile(text -> !text.startsWith("## ")).toList()) {
-            Matcher shown = SHOWN_BY.matcher(line);
-            if (!shown.find()) {
-                continue;
-            }
-            row++;
-            for (String name : shown.group(1).replace("`", "").split(", ", -1)) {
-                Path file;
-                try (Stream<Path> files = Files.walk(ROOT.resolve("test"))) {
-                    file = files.filter(path -> path.endsWith(name + ".java"))
-                            .findFirst()
-                            .orElseThrow(() -> new AssertionError(name + " isn't there"));
-                }
-                String tag = "@Tag(\"failure-" + row + "\")";
-                assertTrue(Files.readString(file).contains(tag), name + " hasn't got " + tag);
-            }
+        int rows = Page.of("docs/failures.md").table("failure").size();
+        try (Stream<Path> files = Files.walk(ROOT.resolve("test"))) {
+            List<Integer> tagged = files.map(Path::toString)
+                    .filter(file -> file.endsWith("IT.java"))
+                    .flatMap(file -> FAILURE_TAG.matcher(Page.of(file).text()).results())
+                    .map(tag -> Integer.valueOf(tag.group(1)))
+                    .distinct()
+                    .sorted()
+                    .toList();
+            assertEquals(IntStream.rangeClosed(1, rows).boxed().toList(), tagged);
         }
-        assertEquals(18, row);
     }
 
     @Test

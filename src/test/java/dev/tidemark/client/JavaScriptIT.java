@@ -226,18 +226,6 @@ class JavaScriptIT {
     }
 
     @Test
-    void theManualsExampleForNodeRuns() throws Exception {
-        String example = Files.readString(Path.of("docs/javascript.md"))
-                .split("```js\n")[2]
-                .split("```")[0];
-        try (LineProgram node = node(
-                example.replace("./tidemark.mjs", libraryAsFile()).replace("http://127.0.0.1:8440", SERVER.url()))) {
-            node.await("an event", program -> !program.lines().isEmpty());
-            assertEquals(List.of("{ order: 17 }"), node.lines());
-        }
-    }
-
-    @Test
     void theExampleOfTheManualRuns() throws Exception {
         CHROMIUM.open("<script type=module>" + example("docs/javascript.md", "manual") + "</script>");
         await().atMost(Duration.ofSeconds(60))

@@ -237,6 +237,14 @@ class ReferenceTest {
     }
 
     @Test
+    void theGlossaryIsSortedAndHasEachWordOnce() {
+        List<String> words = Page.of("docs/glossary.md").table("word").stream()
+                .map(row -> row.get(0))
+                .toList();
+        assertEquals(List.copyOf(new TreeSet<>(words)), words);
+    }
+
+    @Test
     void theReadmesFiguresAreMediansOfOneRun() {
         String run = Page.of("loadtest/RESULTS.md").text().split("<!-- end of comparison -->", 2)[0];
         List<String> figures = Page.of("README.md").table("measure").stream()

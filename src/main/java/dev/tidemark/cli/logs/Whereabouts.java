@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Tells for one listing which file is which. There is one rule: each known place takes the oldest file that has its bytes. A file that is
  * left over is a later part of the log if it was changed since, if it is no stranger, and if its name is of the log's kind.
  *
- * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines.
+ * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines. If the
+ * file that was being read is gone, a shorter one counts as its copy if it begins alike for half its length or 64 KiB. The newest 1,000
+ * strangers are remembered. Names such as {@code app.2.log} are learnt at the first rotation of lines that were read.
  */
 final class Whereabouts {
     static final int STRANGERS_MAX = 1_000;

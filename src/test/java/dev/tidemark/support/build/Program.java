@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 public enum Program {
     CHROMIUM("chromium", "chromium", "chromium-browser", "google-chrome"),
     CURL("curl", "curl"),
+    JQ("jq", "jq"),
     LOGROTATE("logrotate", "logrotate"),
     MAVEN("maven", "mvn"),
     NGINX("nginx-light", "nginx"),

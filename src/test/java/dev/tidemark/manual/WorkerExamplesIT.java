@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
-import dev.tidemark.support.Command;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
@@ -16,16 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The workers of {@code docs/groups.md}, run as they stand there. */
+/** The workers of {@code docs/java.md} and {@code docs/redis.md}, run as they stand there. */
 @Timeout(180)
-class GroupsPageIT {
-    private static final Page PAGE = Page.of("docs/groups.md");
+class WorkerExamplesIT {
     private static final String URL = "http://127.0.0.1:8440";
     private static final int PORT = TestJvms.freePort();
 
@@ -33,35 +30,11 @@ class GroupsPageIT {
     static final RunningServer SERVER =
             new RunningServer(Map.of("TIDEMARK_RESP_PORT", Integer.toString(PORT), "TIDEMARK_RESP_WRITE", "true"));
 
-    private static List<String> shell(String script) throws InterruptedException {
-        String jar = Command.command(List.of()).stream()
-                .map(word -> "'" + word + "'")
-                .collect(Collectors.joining(" "));
-        String start = "export TIDEMARK_URL=" + SERVER.url() + "\ntidemark() { " + jar + " \"$@\"; }\n";
-        try (LineProgram shell = new LineProgram("sh", "-ec", start + script + "echo the end")) {
-            shell.await("end", program -> program.lines().contains("the end"));
-            return shell.lines();
-        }
-    }
-
-    @Test
-    void inTheShell() throws Exception {
-        List<String> lines = shell(PAGE.blocks("sh").get(0));
-
-        assertEquals(
-                List.of("resized \"a.png\"", "resized \"b.png\""),
-                lines.stream().filter(line -> line.startsWith("resized")).toList());
-        assertTrue(
-                lines.stream().anyMatch(line -> line.matches("EVT\\w{11} +dead +2 .* max_deliveries")),
-                lines::toString);
-        assertTrue(lines.contains("resize: 1 dead letter is due again"), lines::toString);
-        assertEquals(List.of(2, 1, 0), new GroupCaller(SERVER.api(), "uploads", "resize").counts());
-    }
-
     @Test
     void inJava(@TempDir Path folder) throws Exception {
         Path source = Files.writeString(
-                folder.resolve("Mailer.java"), PAGE.blocks("java").get(0).replace(URL, SERVER.url()));
+                folder.resolve("Mailer.java"),
+                Page.of("docs/java.md").blocks("java").get(1).replace(URL, SERVER.url()));
         assertEquals(
                 201,
                 SERVER.api()
@@ -81,7 +54,7 @@ class GroupsPageIT {
     @Test
     void inPythonOverAKillOfTheServer() throws Exception {
         var unused = Program.PYTHON.path();
-        String program = PAGE.blocks("python").get(0).replace("6380", Integer.toString(PORT));
+        String program = Page.of("docs/redis.md").blocks("python").get(0).replace("6380", Integer.toString(PORT));
         // Debian's redis-py is for Debian's Python.
         if (new ProcessBuilder("sh", "-c", "/usr/bin/python3 -c 'import redis'")
                         .start()
@@ -115,16 +88,5 @@ class GroupsPageIT {
         return python.lines().stream()
                 .filter(line -> line.startsWith("printed"))
                 .toList();
-    }
-
-    @Test
-    void withCurl() throws Exception {
-        var unused = Program.CURL.path();
-        assertEquals(201, SERVER.api().append("greetings", List.of("\"hello\"")).status());
-        List<String> lines =
-                shell(PAGE.blocks("").get(0).replace(URL, SERVER.url()).replace("curl ", "curl -s "));
-        assertTrue(
-                lines.get(1).matches("\\{\"events\":.*\"deliveries\":1,.*\"data\":\"hello\"}],\"gaps\":\\[]}"),
-                lines::toString);
     }
 }

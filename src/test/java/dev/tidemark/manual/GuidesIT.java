@@ -1,0 +1,126 @@
+package dev.tidemark.manual;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Program;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands of the README, the tutorial and the guides print what the pages show. {@link Walkthrough} has the rules for pages. */
+@Timeout(300)
+class GuidesIT {
+    /** Reloads the feed after its first message, and from then on logs the feed's text at each change. */
+    private static final String RELOAD_ONCE = """
+            <script>
+              const reloaded = sessionStorage.length > 0;
+              const watched = document.getElementById('feed');
+              new MutationObserver(() => reloaded ? console.log(watched.textContent) : location.reload())
+                .observe(watched, { childList: true });
+            </script>
+            """;
+
+    @TempDir
+    Path folder;
+
+    private final Chromium browser = new Chromium();
+    private Walkthrough reader;
+
+    @BeforeEach
+    void openTerminals() throws IOException {
+        reader = new Walkthrough(folder, URI.create(browser.origin()).getPort());
+    }
+
+    @AfterEach
+    void closeTerminals() throws IOException {
+        try (browser) {
+            reader.close();
+        }
+    }
+
+    private static void need(Program... programs) {
+        var unused = Stream.of(programs).map(Program::path).toList();
+    }
+
+    private void follow(String... pages) throws IOException {
+        for (String page : pages) {
+            reader.follow(Page.of(page).text());
+        }
+    }
+
+    @Test
+    void theTutorialAndThePagesThatUseItsServer() throws IOException {
+        need(Program.CURL, Program.JQ);
+        follow("docs/tutorial.md", "README.md", "docs/http.md", "docs/groups.md");
+        follow("docs/workers.md", "docs/logs.md", "docs/retention.md");
+    }
+
+    @Test
+    void backupAndRestore() throws IOException {
+        reader.terminals().serve("tidemark serve");
+        follow("docs/backup.md");
+    }
+
+    @Test
+    void aStreamedAnswer() throws IOException {
+        need(Program.CURL, Program.NODE);
+        follow("docs/streamed-answer.md");
+    }
+
+    @Test
+    void theHistoryOfARedisStream() throws IOException {
+        need(Program.REDIS_SERVER, Program.REDIS_CLI);
+        follow("docs/redis-history.md");
+    }
+
+    @Test
+    void goingToProduction() throws IOException {
+        need(Program.CURL, Program.JQ);
+        follow("docs/operations.md");
+    }
+
+    @Test
+    void tokensThatABackendSigns() throws IOException {
+        need(Program.OPENSSL, Program.NODE);
+        follow("docs/security.md");
+    }
+
+    @Test
+    void aLiveFeedResumesAfterAReloadAndTakesAToken() throws IOException {
+        need(Program.CHROMIUM);
+        String guide = Page.of("docs/live-feed.md").text();
+        int tokens = guide.indexOf("## Give the browser a token");
+
+        reader.follow(guide.substring(0, tokens));
+        String page = Files.readString(folder.resolve("site/index.html"));
+        browser.open(page + RELOAD_ONCE);
+        awaitFeed("Hello\n");
+        var unused = reader.terminals().run("echo '{\"text\":\"Again\"}' | tidemark append rooms/7/chat");
+        awaitFeed("Hello\nAgain\n");
+
+        reader.follow(guide.substring(tokens));
+        String token = reader.terminals().run("echo \"$reader\"").strip();
+        browser.open(page.replace("wait: true,", "wait: true, token: '" + token + "',") + RELOAD_ONCE);
+        awaitFeed("Hello\nAgain\nMembers only\n");
+    }
+
+    private void awaitFeed(String text) {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            List<String> texts = browser.logged("log").stream()
+                    .map(call -> call.getString(0))
+                    .toList();
+            assertEquals(text, texts.isEmpty() ? "" : texts.get(texts.size() - 1));
+        });
+    }
+}

@@ -1,0 +1,72 @@
+package dev.tidemark.manual;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.tidemark.support.build.TestJvms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * Follows pages as a reader does, in an empty folder and on free ports.
+ *
+ * <ul>
+ *   <li>A block after "save this as `NAME`:" becomes that file.
+ *   <li>An {@code sh} block with {@code tidemark serve} replaces the server.
+ *   <li>Any other {@code sh} block must print the {@code text} block that comes directly after it, or else nothing.
+ * </ul>
+ */
+final class Walkthrough implements AutoCloseable {
+    private static final Pattern STEP = Pattern.compile(
+            "(?ms)(?:[Ss]ave this as `([^`]+)`:\n\n)?^```(\\w*)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?");
+    private static final Pattern PORT = Pattern.compile("\\b(8440|6380|6390|8000)\\b");
+
+    private final Path folder;
+    private final Map<String, Integer> ports;
+    private final Terminals terminals;
+
+    /** @param sitePort the port of the reader's own web pages */
+    Walkthrough(Path folder, int sitePort) throws IOException {
+        this.folder = folder;
+        int port = TestJvms.freePort();
+        ports = Map.of("8440", port, "6380", TestJvms.freePort(), "6390", TestJvms.freePort(), "8000", sitePort);
+        terminals = new Terminals(folder, port);
+    }
+
+    Terminals terminals() {
+        return terminals;
+    }
+
+    /** Takes all steps of a page, or of a part of one. */
+    void follow(String markdown) throws IOException {
+        String text = PORT.matcher(markdown).replaceAll(port -> String.valueOf(ports.get(port.group())));
+        List<MatchResult> steps = STEP.matcher(text).results().toList();
+        int compared = 0;
+        for (MatchResult step : steps) {
+            String name = step.group(1);
+            boolean commands = step.group(2).equals("sh");
+            String code = step.group(3);
+            String shown = step.group(4);
+            if (name != null) {
+                Path file = folder.resolve(name);
+                Files.createDirectories(file.getParent());
+                Files.writeString(file, code);
+            } else if (commands && code.contains("tidemark serve")) {
+                terminals.serve(code);
+            } else if (commands) {
+                ShownOutput.assertMatches(shown == null ? "" : shown, terminals.run(code), code);
+                compared += shown == null ? 0 : 1;
+            }
+        }
+        assertEquals(text.lines().filter("```text"::equals).count(), compared, "outputs that were compared");
+    }
+
+    @Override
+    public void close() {
+        terminals.close();
+    }
+}
