@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Links between pages lead somewhere, and the README leads to every page. */
 class LinksTest {
@@ -19,8 +21,28 @@ class LinksTest {
 
     @Test
     void everyLinkLeadsToAFileAndAHeading() throws IOException {
+        assertNoDeadLink(Page.all());
+    }
+
+    @Test
+    void thePackagedManualHasAllThatItLinksTo(@TempDir Path folder) throws Exception {
+        assertEquals(
+                0,
+                new ProcessBuilder("packaging/manual", folder.toString())
+                        .start()
+                        .waitFor());
+        assertTrue(Files.exists(folder.resolve("README.md")));
+        try (Stream<Path> files = Files.walk(folder)) {
+            assertNoDeadLink(files.map(Path::toString)
+                    .filter(name -> name.endsWith(".md"))
+                    .map(Page::of)
+                    .toList());
+        }
+    }
+
+    private static void assertNoDeadLink(List<Page> pages) {
         List<String> broken = new ArrayList<>();
-        for (Page page : Page.all()) {
+        for (Page page : pages) {
             links(page).stream()
                     .filter(link -> !leadsSomewhere(page, link))
                     .forEach(link -> broken.add(page.file() + ": " + link));
