@@ -3,10 +3,10 @@
 #     java -jar target/tidemark.jar --config conf/tidemark.yaml
 #
 # Leave out what you don't change. Environment variables override this file (redis.fsync: TIDEMARK_REDIS_FSYNC), flags
-# override both. Durations have a unit: 500ms, 1s, 15m, 1h, 7d. So have sizes: 512B, 64KiB, 1MiB, 1GiB. An unknown key, a
+# override both. Durations have a unit: 500ms, 1s, 15m, 1h, 7d. Sizes too: 512B, 64KiB, 1MiB, 1GiB. An unknown key, a
 # value out of range or values that contradict each other stop the start.
 
-# Directory of everything that Tidemark keeps: the archive, its own Redis's files, lock and id reservation. (--data)
+# The data directory, with the archive and the files of Tidemark's own Redis. (--data)
 data: ./data
 
 http:
@@ -19,13 +19,13 @@ http:
   hosts: []
   # Origins of web pages that may call, such as https://app.example.org: a request with another Origin is refused.
   allowed_origins: []
-  # Greatest size of a request's headers together. 1KiB to 1MiB.
+  # Maximum size of a request's headers together. 1KiB to 1MiB.
   header_bytes: 8KiB
-  # Time in which a request's body must have arrived, besides a second for each 64 KiB of it. 100ms to 1h.
+  # Timeout for a request's body. Each 64 KiB adds a second. 100ms to 1h.
   body_timeout: 30s
-  # A connection without a whole request head for so long, from its start or its last answer on, is closed. 1s to 1h.
+  # A connection is closed if the headers of its next request don't arrive within this time. 1s to 1h.
   idle_timeout: 60s
-  # WebSocket clients are pinged so often; one that doesn't answer in the same time again is cut off. 500ms to 5m.
+  # Interval of WebSocket pings. A client that doesn't respond within another interval is disconnected. 500ms to 5m.
   websocket_ping: 20s
   # Compress events for WebSocket clients that offer it (permessage-deflate). An event is compressed once for all of them that
   # one event loop serves: some 20 to 40 microseconds (measured with 150 to 900 bytes of JSON), where sending it costs about 10
@@ -34,11 +34,11 @@ http:
 
   # HTTPS. All files are in PEM form. Certificate and key are read again when they change, for new connections.
   tls:
-    # Certificate of this server, with those above it. none: plain HTTP.
+    # Certificate chain of this server. none: plain HTTP.
     certificate: none
     # Private key of the certificate.
     key: none
-    # Clients must show a certificate of this authority, besides a token if there are any. none: they need none.
+    # Clients must present a certificate of this authority, besides a token if there are any. none: they need none.
     client_ca: none
 
 # Redis streams that other programs write. Tidemark archives them, and writes nothing to their Redis unless a stream's settings say so.
@@ -47,7 +47,7 @@ adopt:
   # (--source URL for a single one; TIDEMARK_ADOPT_SOURCES_SHOP keeps a URL out of this file)
   sources:
     # shop: redis://tidemark:PASSWORD@10.0.0.5:6379/0
-  # Keys that are adopted as soon as they are there. Something must stand before the first *.
+  # Keys that are adopted as soon as they exist. A pattern must not begin with *.
   rules:
     # - { source: shop, match: "run:*:events" }
     # With expire_after, a stream is deleted once its key has been gone for so long.
@@ -55,7 +55,7 @@ adopt:
 
 # A port for Redis clients: redis-cli -p PORT XRANGE STREAM - + COUNT 10. They read archive and live log of a stream as one Redis
 # stream. Address, certificates and tokens (AUTH TOKEN) are those of http and auth. In a cluster, each node
-# answers for all streams.
+# serves all streams.
 resp:
   # none: no such port. 0 takes any free one; the log says which. (--resp-port)
   port: none
@@ -66,19 +66,19 @@ resp:
   #   ignore    report success, and keep the stream
   #   apply     set or clear expire_after, which deletes a stream with its whole archive
   expire: refuse
-  # Without COUNT, XREAD gives at most so many entries of a stream, and XRANGE and XREVRANGE fail above. 1 to 100000000.
+  # Without COUNT, XREAD returns at most so many entries of a stream, and XRANGE and XREVRANGE fail above. 1 to 100000000.
   entries_max: 100000
-  # Where events are missing, an answer ends, and a read that goes on there gets an error that names the next place.
-  #   error     tell the client so
-  #   once      tell it so, and pass the gap when the same connection repeats the read; for frameworks
-  #   continue  pass what is missing silently, as Redis does
+  # The result of a read that begins at a gap.
+  #   error     an error that names the id to continue after
+  #   once      that error, but a repeat on the same connection skips the gap; for frameworks
+  #   continue  skip the gap silently, as Redis does
   on_gap: error
 
-# Who may do what. With a tokens file or a key for JSON Web Tokens, every client needs one: Authorization: Bearer TOKEN.
+# Access control. With a tokens file or a key for JSON Web Tokens, every client needs a token: Authorization: Bearer TOKEN.
 auth:
   # File with tokens and their rights, which `tidemark token create` writes. Read again when it changes. none: no tokens.
   tokens_file: none
-  # JSON Web Tokens of others. See docs/security.md.
+  # JSON Web Tokens from your backend or login service. See docs/security.md.
   jwt:
     # Key set of the issuer (JWKS): its URL, which is fetched every 5 minutes and when a token has an unknown key, or a file, which is
     # read again when it changes. none: no such tokens.
@@ -98,7 +98,7 @@ auth:
     scope_prefix: none
 
 redis:
-  # A Redis (6.2 or later) or Valkey that runs already: redis://, rediss:// or unix://. With Sentinels, which know the
+  # An external Redis (6.2 or later) or Valkey: redis://, rediss:// or unix://. With Sentinels, which know the
   # primary by a name: redis+sentinel://HOST:26379,HOST:26379/NAME. A Redis Cluster: redis+cluster://HOST:6379,HOST:6379.
   # docs/own-redis.md has the rights that it needs, and the parameters for TLS.
   # none: Tidemark starts its own, on a Unix socket and with its files in the data directory:
@@ -108,7 +108,7 @@ redis:
   # auto: 1 in a cluster, else 0.
   replicas: auto
   # While there have been fewer replicas for 3 seconds:
-  #   accept  events are acknowledged without, and archived at once
+  #   accept  events are acknowledged without replicas, and archived at once
   #   refuse  appends get status 503
   replicas_missing: accept
   # First part of every key in Redis. Two servers must not share it. In a Redis Cluster it stands in braces, so that one
@@ -123,49 +123,49 @@ redis:
   #   always    an acknowledged event survives a power loss
   #   everysec  a power loss, or a kill of Redis, can take about the last second
   #   no        survives a kill of Redis; a power loss can take what the kernel hadn't written, often 30 seconds
-  # What is folded into the archive survives all of these.
+  # Archived events survive all of these.
   fsync: always
   # maxmemory of Tidemark's own Redis. With less than 2GiB of memory, set it to a quarter of that. 8MiB to 16TiB.
   maxmemory: 1GiB
-  # Above this share of maxmemory folded events are trimmed, oldest first, whatever the live_max_… windows say. 10% to 99%.
+  # Above this share of maxmemory, archived events are trimmed, oldest first, regardless of live_max_…. 10% to 99%.
   memory_high: 80%
-  # Accept a Redis without append-only file: a restart of it loses what isn't folded.
+  # Accept a Redis without append-only file: a restart of it loses events that aren't archived yet.
   allow_volatile: false
-  # Accept a Redis that evicts any key when it is full (allkeys-*): it may drop what isn't folded.
+  # Accept a Redis that evicts any key when it is full (allkeys-*): it may drop events that aren't archived yet.
   allow_eviction: false
-  # A command without an answer for so long has failed, its outcome unknown. 50ms to 5m.
+  # Timeout of a Redis command, whose outcome is then unknown. 50ms to 5m.
   command_timeout: 5s
 
 archive:
   # Events are archived in compressed blocks. Versions that don't know blocks refuse such data: with false, you can
   # still go back to one after an upgrade. Blocks that exist are read in any case.
   blocks: true
-  # For very many small streams: new streams share one queue and one force, and get a folder only when their
+  # For very many small streams: new streams share one queue and one fsync, and get a folder only when their
   # archive is larger than this. Such a stream costs next to nothing while it is idle. 64KiB suits most uses. Versions that don't know
   # the shared queue refuse the data from then on. none, or 1KiB to 256KiB; none with blocks: false.
   young_bytes: none
 
 memory:
-  # Memory for the events that keepers hold, all streams together: a share of the JVM's greatest heap (1% to 75%), or a size
-  # up to that. When it is reached, older events leave memory, folded ones first; appends are refused (503) only when nothing
+  # Memory for the newest events of all streams: a share of the JVM's maximum heap (1% to 75%), or a size
+  # up to that. When it is reached, older events leave memory, archived ones first; appends are refused (503) only when nothing
   # more can leave, and first those to the streams that hold most. On a node of a cluster, the newest events for subscribers take
   # up to an eighth of it.
   max: 25%
-  # A stream that nobody appends to or reads for so long lets go of its memory and files once all of it is folded. The next
+  # A stream that nobody appends to or reads for so long frees its memory and closes its files, once it is archived. The next
   # event or read brings it back. 1s to 24h.
   idle_after: 60s
 
-# Event loops for keepers, 1 to 64. auto: half the processors, at least 1, at most 8.
+# Threads (event loops) that handle appends, 1 to 64. auto: half the processors, at least 1, at most 8.
 keepers: auto
 
 limits:
-  # Greatest payload of one event. Up to about 15.9MiB.
+  # Maximum payload of one event. Up to about 15.9MiB.
   event_bytes: 1MiB
-  # Greatest body of one request, decoded. From limits.event_bytes to 256MiB.
+  # Maximum body of one request, decoded. From limits.event_bytes to 256MiB.
   body_bytes: 16MiB
-  # Most events in one request. 1 to 100000.
+  # Maximum events in one request. 1 to 100000.
   batch_events: 10000
-  # Connections at the same time. When there are more, those go first that have been idle for long and whose client has many.
+  # Connections at the same time. Above that, long-idle connections of clients that have many are closed first.
   # auto: 80 % of the limit for open files (ulimit -n) less 512, but at least 100, and at most one for each 16 KiB of heap.
   # With resp.port, a quarter of them is for Redis clients.
   connections: auto
@@ -178,39 +178,39 @@ limits:
   subscriptions: 10000
   # Different filters among the subscribers of one stream. Each one looks at every event. 1 to 100000.
   filters: 256
-  # Bytes of requests and answers that one client may cause in a second; short bursts may be larger. Events that a filter leaves out of
+  # Bytes of requests and responses that one client may cause in a second; short bursts may be larger. Events that a filter leaves out of
   # a read count too. none, or 1KiB to 1TiB.
   bytes_per_second: none
 
-# A tail, or a page of a JSON read, ends here and says so. At least 4/3 of limits.event_bytes, at most 1GiB.
+# Maximum size of a tail or a JSON page. A larger one ends early, and reports that. At least 4/3 of limits.event_bytes, at most 1GiB.
 page_max_bytes: 16MiB
-# In streams with an acceptance window: what the events whose place isn't final may take, for each stripe. Over it the oldest become
-# final early, and what claims an earlier time is late. The same happens when memory.max or redis.maxmemory runs short, first in the
+# In streams with an acceptance window: memory for provisional events, for each stripe. Above it, the oldest become
+# final early, and events with earlier times are late. The same happens when memory.max or redis.maxmemory runs short, first in the
 # stripes that hold most. 64KiB to 16GiB.
 acceptance_max_bytes: 64MiB
-# A tail waits so long for a keeper, or for a member of a spread stream, then answers without it and says so. 10ms to 1m.
+# A tail waits so long for a stripe, or for a member of a spread stream, and is then incomplete. 10ms to 1m.
 tail_timeout: 5s
-# A sealed event is folded into the archive at the latest after so long. A target, looked at some times a second: the lag is shown. 1ms to 1h.
-# Streams of other programs may take 30 times as long, as long as their Redis still has the events.
+# Target time within which an event is archived (folded), once its order is final. 1ms to 1h.
+# Adopted streams may take 30 times as long, as long as their Redis still has the events.
 fold_max_lag: 10s
 # The bytes of a deleted stream leave the shared queue, the append-only file of the server's own Redis (after an hour at the latest),
 # and the directories that a node had for earlier shards, within so long.
 # Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
 erase_within: 2d
-# What the server holds for one slow subscriber before it is served at its own pace. 64KiB to 256MiB.
+# Send buffer of a subscriber. A subscriber that fills it continues from the history, at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB
-# How long a stop waits for the last fold. 100ms to 1h.
+# Time for the last archiving and uploads at a shutdown. 100ms to 1h.
 shutdown_timeout: 30s
 
 # A copy of the archive in object storage, or on another disk. See docs/object-storage.md.
 tier:
   # none, file:///path, or s3://bucket/prefix?region=eu-central-1. For a service other than AWS, add &endpoint=https://host and, if it wants
-  # that, &path_style=true. The login comes from where the tools of AWS look: environment variables, ~/.aws, or the role of the machine.
+  # that, &path_style=true. Credentials are found as by the AWS tools: environment variables, ~/.aws, or the role of the machine.
   # Each server needs a prefix of its own.
   url: none
-  # An archived event is in the copy at the latest after so long. 1s to 24h.
+  # An archived event is uploaded within this time. 1s to 24h.
   max_lag: 5m
-  # Most uploads in a minute that are made because of max_lag, so that many slow streams don't cost much. 1 to 100000.
+  # Maximum uploads in a minute that are made because of max_lag, so that many slow streams don't cost much. 1 to 100000.
   # In a cluster this counts in each shard; cluster.uploads_per_minute limits all shards together.
   uploads_per_minute: 120
   # true: an event is trimmed from Redis only after it is in the copy, so that the loss of this machine loses nothing as long as Redis is
@@ -222,27 +222,27 @@ tier:
 
 # Several nodes that share the streams. See docs/cluster.md.
 cluster:
-  # The cluster that this node joins; none: a server of its own. Needs redis.url and tier.url, the same for all nodes.
+  # The cluster that this node joins; none: a single server. Needs redis.url and tier.url, the same for all nodes.
   name: none
   # This node's name. auto: the host name.
   node: auto
   # Address on which this node listens for the others.
   listen: 127.0.0.1:8441
   # Address that the others call, such as http://10.0.0.5:8441. auto: that of listen.
-  # With https, they speak TLS to this node, which shows http.tls.certificate. That must name the host.
+  # With https, they speak TLS to this node, which presents http.tls.certificate. That must name the host.
   url: auto
   # Authority that has signed the certificates of the nodes, in PEM form. none: those that Java trusts.
   ca: none
-  # The text by which the nodes know each other: 32 characters or more, the same on all. Needed with a name. `openssl rand -hex 16` makes one.
+  # Shared secret of the nodes: 32 characters or more, the same on all. Needed with a name. `openssl rand -hex 16` makes one.
   secret: none
-  # Number of parts (shards) into which the streams are dealt. The same for all nodes, and fixed once there are streams. 1 to 256.
+  # Number of shards into which the streams are hashed. The same for all nodes, and fixed once there are streams. 1 to 256.
   shards: 12
-  # Most uploads in a minute that the whole cluster makes because of tier.max_lag. Each shard gets an equal share, but at least 1 and at
+  # Maximum uploads in a minute that the whole cluster makes because of tier.max_lag. Each shard gets an equal share, but at least 1 and at
   # most tier.uploads_per_minute. none, or 1 to 10000000.
   uploads_per_minute: none
   # A node that has been silent for so long loses its shards to others. 500ms to 1m. One that was killed loses them sooner.
   dead_after: 2500ms
-  # Longest wait of a request for a stream that no node has at the moment. 0s to 1m.
+  # Longest wait of a request for a stream that has no owner at the moment. 0s to 1m.
   hold: 5s
 
 streams:
@@ -252,37 +252,37 @@ streams:
   # finishes the stream. After expire_after, it deletes the stream with its archive. Streams that exist keep what they have.
   rules:
     # - { prefix: "runs/", finish_after_idle: 5m, expire_after: 24h }
-  # What a stream has that doesn't set its own.
+  # Settings of all streams, new and existing, that don't have their own.
   defaults:
-    # The live log keeps at most this: what is above, and folded, is trimmed. Count, age and bytes; none: no bound.
+    # Limits of the live log in Redis. Events beyond them are trimmed once they are archived. none: no limit.
     # A long one is trimmed in steps, so it may have up to 2 % more events.
     live_max_events: 100000
     live_max_age: 1h
     live_max_bytes: none
-    # What the archive keeps; none: for ever. Whole files go, one for each day or hour (see roll), oldest first: when all their events are
-    # older than archive_max_age, or while the archive has more than archive_max_bytes. The newest file always stays. Readers are told.
+    # Retention of the history; none: for ever. The oldest files are deleted, one for each day or hour (see roll).
+    # The newest file always stays. See docs/retention.md.
     archive_max_age: none
     archive_max_bytes: none
-    # A chunk seals after so long, or when it is full.
+    # Events are collected in chunks in memory. A chunk is ready for the archive after this time, or when it is full.
     chunk_duration: 1s
     chunk_max_events: 8192
     chunk_max_bytes: 256KiB
-    # How long an event with a claimed time may lag and still be sorted by it; until then its place is provisional. 0s: order of
+    # How late an event may arrive and still be sorted by its own time; until then its place is provisional. 0s: order of
     # arrival, final at once. Up to 1d.
     acceptance_window: 0s
-    # What becomes of an event later than that: rescue (kept, marked late) or refuse (422).
+    # For an event that is later than that: rescue (kept, marked late) or refuse (422).
     late: rescue
-    # How far ahead of the clock a claimed time may be.
+    # How far ahead of the clock an event's own time may be.
     future_tolerance: 10m
-    # Newest events that a keeper holds in memory for tails. A deeper tail goes on in the live log and the archive.
+    # Newest events of each stripe that stay in memory for tails. A longer tail also reads the live log and the archive.
     tail_capacity: 65536
-    # Fixed when the stream is created: number of stripes (1 to 64: keepers that take its writers), and how often a new archive file begins (daily or hourly).
+    # Fixed when the stream is created: number of stripes (1 to 64, written in parallel), and how often a new archive file begins (daily or hourly).
     # In a cluster, a stream can be created with spread instead of stripes. That has no default.
     stripes: 1
     roll: daily
 
 metrics:
-  # Streams that have figures of their own in /metrics: all whose names begin with one of these, such as [orders/]. Each takes five
+  # Streams that have metrics of their own in /metrics: all whose names begin with one of these, such as [orders/]. Each takes five
   # time series in Prometheus.
   streams: []
 
@@ -295,9 +295,9 @@ insecure: false
 
 # For tests only: a wall clock that is wrong on purpose. Timers and timeouts run by the machine's monotonic clock all the same.
 test:
-  # How far it stands beside the machine's: 0s, 3h, -3h. Up to 36500d.
+  # Offset from the machine's clock: 0s, 3h, -3h. Up to 36500d.
   clock_offset: 0s
   # How many times as fast it runs. 0 to 100000.
   clock_rate: 1
-  # A file with an offset and, if wanted, a rate (such as "-3h 2"), looked at 20 times a second: what it says holds from then on. none: no file.
+  # A file with an offset and, if wanted, a rate (such as "-3h 2"), read 20 times a second. none: no file.
   clock_file: none

@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
         name = "backup",
         description = {
             "Back up all streams of a running server into a directory, such as one on another disk.",
-            "Only what is new since the last backup is copied. 'tidemark restore' makes a data directory of it."
+            "Later runs copy only new events. 'tidemark restore' makes a data directory of it."
         })
 final class BackupCommand implements Callable<Integer> {
     private static final Map<String, String> JOURNAL = Map.of("journal", "true");

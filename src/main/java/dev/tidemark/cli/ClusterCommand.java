@@ -29,8 +29,8 @@ final class ClusterCommand {
             name = "init",
             mixinStandardHelpOptions = true,
             description = {
-                "Copy a single server's tier to the tier.url of a new cluster.",
-                "Run it while the server works, stop the server, and run it again. The server's tier isn't changed."
+                "Copy a single server's object storage to the tier.url of a new cluster.",
+                "Run it while the server works, stop the server, and run it again. The server's copy isn't changed."
             })
     void init(
             @Option(names = "--from", required = true, paramLabel = "URL", description = "The server's tier.url.")
@@ -44,7 +44,7 @@ final class ClusterCommand {
                     Path config,
             @Option(
                             names = "--accept-loss",
-                            description = "Finish though the server didn't stop cleanly; readers get a gap.")
+                            description = "Finish even if the server didn't stop cleanly; readers get a gap.")
                     boolean acceptsLoss,
             @Option(
                             names = "--trust-stop",

@@ -143,7 +143,7 @@ final class GroupsCommand implements Runnable {
         print(named, position == null ? "goes on with the earliest event" : "goes on after " + position);
     }
 
-    @Command(description = "Make dead letters due again.", mixinStandardHelpOptions = true)
+    @Command(description = "Redeliver dead letters.", mixinStandardHelpOptions = true)
     void retry(
             @Mixin Named named,
             @Parameters(index = "2..*", arity = "0..*", paramLabel = "ID", description = "The events (default: all).")
@@ -160,7 +160,7 @@ final class GroupsCommand implements Runnable {
             description = "Delete a group with its pending events and dead letters. The stream's events stay.",
             mixinStandardHelpOptions = true)
     void delete(
-            @Option(names = "--yes", description = "Don't ask. Only a terminal is asked.") boolean yes,
+            @Option(names = "--yes", description = "Don't ask for confirmation on a terminal.") boolean yes,
             @Option(
                             names = "--all",
                             description = "Delete all groups of the stream, also if their state can't be read.")

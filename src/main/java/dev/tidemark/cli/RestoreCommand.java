@@ -26,22 +26,19 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Make the data directory of a new server from a backup.",
-            "Then start the server there. It tells readers what may have been lost since the backup."
+            "Then start the server there. Readers get a gap for the time since the backup."
         })
 final class RestoreCommand implements Callable<Integer> {
     private final Terminal terminal;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "DIR",
-            description = "Directory of the backup, or the tier.url of a server whose archive is wanted.")
+    @Parameters(index = "0", paramLabel = "DIR", description = "Directory of the backup, or the tier.url of a server.")
     private String backup = "";
 
     @Option(
             names = "--data",
             required = true,
             paramLabel = "DIR",
-            description = "The new data directory, empty so far.",
+            description = "The new data directory, which must be empty.",
             converter = PathOption.class)
     private Path data = Path.of("");
 

@@ -28,16 +28,13 @@ final class ServeCommand implements Runnable {
     @Option(names = "--port", paramLabel = "N", description = "Port to listen on (http.port; default 8440).")
     private @Nullable String port;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description = "Directory of everything that is kept (data; default ./data).")
+    @Option(names = "--data", paramLabel = "DIR", description = "The data directory (data; default ./data).")
     private @Nullable String data;
 
     @Option(
             names = "--redis",
             paramLabel = "URL",
-            description = "A Redis that runs already (redis.url; default: an own one is started).")
+            description = "An external Redis (redis.url; default: the server starts its own).")
     private @Nullable String redis;
 
     @Option(

@@ -162,7 +162,7 @@ final class StreamsCommand implements Runnable {
     }
 
     @Command(
-            description = "Finish a stream for good: it takes no more events, and its followers end.",
+            description = "Finish a stream for good: it accepts no more events, and its subscriptions end.",
             mixinStandardHelpOptions = true)
     void finish(
             @Parameters(index = "0", paramLabel = "NAME", description = "Name of the stream.") String stream,
@@ -195,7 +195,7 @@ final class StreamsCommand implements Runnable {
 
     @Command(description = "Delete a stream: its live log and its archive.", mixinStandardHelpOptions = true)
     void delete(
-            @Option(names = "--yes", description = "Don't ask. Only a terminal is asked.") boolean yes,
+            @Option(names = "--yes", description = "Don't ask for confirmation on a terminal.") boolean yes,
             @Parameters(paramLabel = "NAME", description = "Name of the stream.") String stream) {
         String name = Arguments.stream(stream);
         if (!yes && !terminal.agrees("Delete the stream '" + Problem.visible(name) + "' with all its events?")) {
@@ -209,7 +209,7 @@ final class StreamsCommand implements Runnable {
     }
 
     @Command(
-            description = "Let an entry of an adopted stream be trimmed that is too large for the archive.",
+            description = "Allow trimming an adopted entry that is too large to archive.",
             mixinStandardHelpOptions = true)
     void release(
             @Parameters(index = "0", paramLabel = "NAME", description = "Name of the stream.") String stream,

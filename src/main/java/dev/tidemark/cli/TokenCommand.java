@@ -62,32 +62,32 @@ final class TokenCommand implements Runnable {
         list();
     }
 
-    @Command(description = "Create a token and print it, this one time.", mixinStandardHelpOptions = true)
+    @Command(description = "Create a token, and print it. It is shown only once.", mixinStandardHelpOptions = true)
     void create(
             @Parameters(paramLabel = "NAME", description = "Name of the token, for lists and for revoke.") String name,
             @Option(
                             names = "--read",
                             paramLabel = "PREFIX",
                             description =
-                                    "Streams that it may read: those whose name begins so; '' for all. May be repeated.")
+                                    "Allow reading streams whose names begin with this prefix; '' for all. May be repeated.")
                     @Nullable
                     List<String> read,
             @Option(
                             names = "--write",
                             paramLabel = "PREFIX",
-                            description = "Streams that it may append to, likewise. May be repeated.")
+                            description = "Allow appending to streams with this prefix. May be repeated.")
                     @Nullable
                     List<String> write,
             @Option(
                             names = "--consume",
                             paramLabel = "PREFIX",
                             description =
-                                    "Streams that it may read, also with consumer groups, likewise. May be repeated.")
+                                    "Allow reading streams with this prefix, and using their consumer groups. May be repeated.")
                     @Nullable
                     List<String> consume,
-            @Option(names = "--admin", description = "It may do everything.") boolean admin,
-            @Option(names = "--metrics", description = "It may see /metrics.") boolean metrics,
-            @Option(names = "--expires", paramLabel = "AGE", description = "How long it is valid, such as 90d.")
+            @Option(names = "--admin", description = "Allow everything.") boolean admin,
+            @Option(names = "--metrics", description = "Allow reading /metrics.") boolean metrics,
+            @Option(names = "--expires", paramLabel = "AGE", description = "Lifetime of the token, such as 90d.")
                     @Nullable
                     String expires) {
         Rights rights = new Rights(orNone(read), orNone(write), orNone(consume), admin, metrics);

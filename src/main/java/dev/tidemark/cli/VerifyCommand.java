@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
             "Check archives: every event's checksum, order, and that nothing is missing.",
             "With --data: the files of a stopped server, or a copy of them. Nothing is written, and no server can start meanwhile.",
             "With --backup: a backup, or the copy that a server keeps in its tier.url.",
-            "Else: by the server at --url, while it runs, with what its live log still holds."
+            "Otherwise: the running server at --url, including its live log."
         })
 final class VerifyCommand implements Callable<Integer> {
     private static final int LINE_BYTES_MAX = 1 << 20;
@@ -59,7 +59,7 @@ final class VerifyCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Data directory of a server that doesn't run.",
+            description = "Data directory of a stopped server.",
             converter = PathOption.class)
     private @Nullable Path data;
 

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "append",
         description = {
             "Append events: one a line (NDJSON).",
-            "In a pipe, the program in front never fails because of this command, as long as the command waits for the server"
+            "In a pipe, the writing program never fails because of this command, as long as the command waits for the server"
                     + " (--retry-for forever)."
         })
 public final class AppendCommand extends StreamCommand {
@@ -56,14 +56,14 @@ public final class AppendCommand extends StreamCommand {
             names = "--retry-for",
             paramLabel = "TIME",
             description =
-                    "How long to wait for a server that is away, such as 10m, or forever (default: 60s, and not for a"
-                            + " server that never answered; with --follow-file forever).")
+                    "How long to wait for an unreachable server, such as 10m, or forever (default: 60s, and not for a"
+                            + " server that never responded; with --follow-file forever).")
     private @Nullable String retryFor;
 
     @Option(
             names = "--buffer",
             paramLabel = "SIZE",
-            description = "How much of a pipe to take in while the server is away (default: " + InputFile.BUFFER
+            description = "How much of a pipe to buffer while the server is unreachable (default: " + InputFile.BUFFER
                     + "). After that, the program in front waits.")
     private @Nullable String buffer;
 
@@ -71,7 +71,7 @@ public final class AppendCommand extends StreamCommand {
             names = "--follow-file",
             paramLabel = "FILE",
             description =
-                    "Append the lines of a file that grows, each once, until stopped. Goes on where it stopped, also"
+                    "Append the lines of a file that grows, each once, until stopped. Resumes where it stopped, also"
                             + " after a crash or when the file was rotated. Events get their time of arrival, not the"
                             + " time in the line.")
     private @Nullable String followed;
@@ -79,7 +79,7 @@ public final class AppendCommand extends StreamCommand {
     @Option(
             names = "--state",
             paramLabel = "PATH",
-            description = "Where --follow-file keeps its place (default: FILE.tidemark).")
+            description = "File in which --follow-file saves its position (default: FILE.tidemark).")
     private @Nullable String state;
 
     @Mixin

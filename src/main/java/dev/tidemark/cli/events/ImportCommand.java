@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import",
         description = {
-            "Append what 'tidemark export' printed, under the same ids, or load history under its own times.",
-            "Events that the stream has already are passed over, so an import can be run again. All others must lie behind the"
+            "Load an export with its ids, or old events with their original times.",
+            "Events that the stream has already are skipped, so an import can be run again. All others must come after the"
                     + " stream's last event."
         })
 public final class ImportCommand extends StreamCommand {

@@ -35,7 +35,7 @@ public final class ReadCommand extends StreamCommand {
 
     @Option(
             names = {"-f", "--follow"},
-            description = "Then print what comes, until stopped or the stream is finished.")
+            description = "Then print new events, until stopped or the stream is finished.")
     private boolean follow;
 
     @Option(names = "--output", paramLabel = "FORM", description = EventForm.HELP, defaultValue = "json")

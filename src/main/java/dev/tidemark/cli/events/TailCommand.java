@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code tail STREAM}: prints the newest events; with {@code -f} also those that come later. */
-@Command(name = "tail", description = "Print the newest events of a stream, oldest of them first.")
+@Command(name = "tail", description = "Print the newest events of a stream, oldest first.")
 public final class TailCommand extends StreamCommand {
     /** Names of the views on the command line. */
     enum ViewName {
@@ -26,7 +26,7 @@ public final class TailCommand extends StreamCommand {
     @Option(
             names = "-n",
             paramLabel = "N",
-            description = "How many (default: " + Limits.TAIL_DEFAULT
+            description = "Number of events (default: " + Limits.TAIL_DEFAULT
                     + ", or all after the start if one is given). With --filter, it counts matches.")
     private @Nullable String count;
 
@@ -39,13 +39,13 @@ public final class TailCommand extends StreamCommand {
     @Option(
             names = {"-f", "--follow"},
             description =
-                    "Then print what comes, until stopped or the stream is finished. Waits for a stream that doesn't exist yet.")
+                    "Then print new events, until stopped or the stream is finished. Waits for a stream that doesn't exist yet.")
     private boolean follow;
 
     @Option(
             names = "--view",
             paramLabel = "VIEW",
-            description = "live (all that is acknowledged) or sealed (only what is final).")
+            description = "live (all stored events) or sealed (only those whose order is final).")
     private @Nullable ViewName view;
 
     @Option(names = "--output", paramLabel = "FORM", description = EventForm.HELP, defaultValue = "json")

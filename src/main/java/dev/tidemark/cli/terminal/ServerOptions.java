@@ -22,7 +22,7 @@ public final class ServerOptions {
             paramLabel = "URL",
             // The help doesn't quote the variable, which may have a password.
             description =
-                    "Where the server is (default: TIDEMARK_URL, or http://127.0.0.1:8440). A password in it is taken as the token.",
+                    "The server's URL (default: TIDEMARK_URL, or http://127.0.0.1:8440). A password in it is taken as the token.",
             defaultValue = "${env:TIDEMARK_URL:-http://127.0.0.1:8440}")
     private String url = "";
 
