@@ -42,6 +42,9 @@
     <client>${project.build.directory}/tidemark-client</client>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
     <test.jvms>3</test.jvms>
+    <!-- The tags of the tests that run. The profile slow has the opposite of each, so every test is in exactly one of the two runs. -->
+    <test.unit.tags>!slow</test.unit.tags>
+    <test.integration.tags>smoke</test.integration.tags>
     <!-- Tests provoke errors. Each class logs to its own *-output.txt in target/surefire-reports or target/failsafe-reports. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
@@ -467,6 +470,7 @@
         <configuration>
           <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
+          <groups>${test.unit.tags}</groups>
           <!-- Short classes come last, so no JVM waits long for another. -->
           <runOrder>alphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
@@ -478,7 +482,8 @@
         <configuration>
           <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
-          <!-- The long classes of tier and server come first, so no JVM waits long for another at the end. -->
+          <groups>${test.integration.tags}</groups>
+          <!-- The long classes of tier, shard and release come first, so no JVM waits long for another at the end. -->
           <runOrder>reversealphabetical</runOrder>
           <trimStackTrace>false</trimStackTrace>
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
@@ -698,6 +703,40 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- All tests that a plain build leaves out: kills, clusters, browsers, and the long rest. -->
+      <id>slow</id>
+      <properties>
+        <test.unit.tags>slow</test.unit.tags>
+        <test.integration.tags>!smoke</test.integration.tags>
+        <!-- A class may have tests in both runs. -->
+        <surefire.reportNameSuffix>slow</surefire.reportNameSuffix>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Tests that -Dtest names run whatever their tags. -->
+      <id>named-unit-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.unit.tags>any() | none()</test.unit.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Tests that -Dit.test names run whatever their tags. -->
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.integration.tags>any() | none()</test.integration.tags>
+      </properties>
+    </profile>
     <profile>
       <!-- Long simulations are worth the second compiler. -->
       <id>many-seeds</id>

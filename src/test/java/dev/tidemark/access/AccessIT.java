@@ -8,6 +8,7 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Smoke;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -137,6 +138,7 @@ class AccessIT {
     }
 
     @Test
+    @Smoke
     void eachRightAllowsWhatItSaysAndNothingElse() throws Exception {
         String mine = "/v1/streams/orders%2F1";
         assertEquals(List.of(401, 401, 200, 404, 200), statuses("GET", mine + "/tail"));
@@ -334,6 +336,7 @@ class AccessIT {
     }
 
     @Test
+    @Smoke
     void aJsonWebTokenHasTheRightsOfItsClaim() throws Exception {
         Vertx vertx = Vertx.vertx();
         try {

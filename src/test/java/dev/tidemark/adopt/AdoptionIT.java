@@ -18,6 +18,7 @@ import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.support.build.SkippedTests;
+import dev.tidemark.support.build.Smoke;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -236,6 +237,7 @@ class AdoptionIT {
 
     @ParameterizedTest
     @EnumSource(Version.class)
+    @Smoke
     void rulesFindKeysThatExistAndNewOnes(Version version) throws IOException {
         start(version);
         add("run:1:events", 0, 3, 10);

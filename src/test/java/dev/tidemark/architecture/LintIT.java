@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Smoke;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * check that finds nothing at all fails too.
  */
 @Timeout(300)
+@Smoke
 class LintIT {
     private static final Path PROJECT = Path.of("").toAbsolutePath();
     private static final Set<String> NOT_OURS = Set.of(".git", ".idea", "node_modules", "target");

@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
 import dev.tidemark.support.client.Follower;
@@ -177,6 +178,7 @@ class LifetimesIT {
     }
 
     @Test
+    @Smoke
     void followersWaitForTheStreamAndEndWithIt() throws IOException {
         try (Follower socket = Follower.of(SERVER.url(), "late", "wait=true");
                 Follower filtered = Follower.of(SERVER.url(), "late", "wait=true&filter=%40.x");
@@ -234,6 +236,7 @@ class LifetimesIT {
     }
 
     @Test
+    @Smoke
     void anIdleStreamIsFinishedAndThenExpires() {
         JsonObject first =
                 post("idle", "finish_after_idle=1s&expire_after=2s", "1\n").json();

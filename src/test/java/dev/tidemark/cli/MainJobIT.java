@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * out again as one ordered stream: last N, range, subscription.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Smoke
 class MainJobIT {
     private static final int WINDOW = 1_000;
     private static final int CHUNK_EVENTS_MAX = 8_192;

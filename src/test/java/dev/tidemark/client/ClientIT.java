@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Numbers;
 import dev.tidemark.support.proxy.LossyProxy;
@@ -42,6 +43,7 @@ class ClientIT {
     }
 
     @Test
+    @Smoke
     void everyPayloadComesBackByteForByte() {
         String large = "[" + "1.50,".repeat(100_000) + "2e3]";
         List<NewEvent> events = List.of(
@@ -80,6 +82,7 @@ class ClientIT {
     }
 
     @Test
+    @Smoke
     void streamsAreCreatedDescribedAndDeleted() {
         TidemarkClient client = client();
         client.create("made", Map.of("live_max_events", 1_000, "acceptance_window", "0s"));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.fold.Simulation;
+import dev.tidemark.support.build.Slow;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ class ClusterSimulationTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Slow
     void aBugInSpreadStreamsIsFound(SpreadMutant mutant) {
         Simulation.assertFoundSoon(
                 mutant.toString(),
@@ -82,6 +84,7 @@ class ClusterSimulationTest {
                 "CLAIMS_WITHOUT_THE_EPOCH",
                 "APPENDS_WITHOUT_THE_REPLICA"
             })
+    @Slow
     void aBugIsFound(Mutant mutant) {
         Simulation.assertFound(mutant.toString(), seed -> new ClusterSimulation(seed, mutant));
     }
@@ -92,6 +95,7 @@ class ClusterSimulationTest {
         "TAKES_WITHOUT_THE_REPLICA, acknowledged events are lost",
         "RECONNECTS_WITHOUT_THE_EPOCH, writes of two owners are accepted"
     })
+    @Slow
     void aBugBreaksItsInvariant(Mutant mutant, String invariant) {
         assertTrue(LongStream.rangeClosed(1, Simulation.SEEDS_TO_FIND)
                 .anyMatch(seed -> failure(seed, mutant).startsWith(invariant)));
@@ -104,6 +108,7 @@ class ClusterSimulationTest {
         "RELEASES_WHILE_KEEPERS_RUN, ids may be given twice",
         "FLUSHES_WITHOUT_A_FOLD, a flush leaves events behind"
     })
+    @Slow
     void aBugInTheRealStartOrHandOverIsFoundSoon(Mutant mutant, String invariant) {
         Simulation.assertFoundSoon(mutant.toString(), invariant, seed -> new ClusterSimulation(seed, mutant));
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Smoke;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The filters and the CSV that the console writes, for random texts. Its modules run in Node.js, and the server's code judges the filters. */
 @Timeout(120)
+@Smoke
 class ConsoleTextsIT {
     private static final int SEEDS = Integer.getInteger("tidemark.seeds", 300);
     private static final List<String> PIECES = List.of(

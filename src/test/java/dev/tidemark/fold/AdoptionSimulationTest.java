@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.WrongTakeIn.Fault;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ class AdoptionSimulationTest {
     }
 
     @Test
+    @Slow
     void aTrimThatDoesntWaitForTheFoldIsFound() {
         Simulation.assertFound("a trim that doesn't wait for the fold", seed -> new AdoptionSimulation(seed) {
             @Override
@@ -34,21 +36,25 @@ class AdoptionSimulationTest {
     }
 
     @Test
+    @Slow
     void aBeginningThatIsForgottenIsFound() {
         assertFound(Fault.FORGETS_ITS_BEGINNING, "no gap has");
     }
 
     @Test
+    @Slow
     void aKeyThatWentUnreadAndUntoldIsFound() {
         assertFound(Fault.FORGETS_A_KEY, "a key that a rule saw");
     }
 
     @Test
+    @Slow
     void aLossAtTheEndThatWaitsForAnEntryIsFound() {
         assertFound(Fault.WAITS_FOR_AN_ENTRY, ", at the end");
     }
 
     @Test
+    @Slow
     void aDeletedEntryThatIsToldElsewhereIsFound() {
         assertFound(Fault.TELLS_TOO_FAR_ON, ", before an event");
     }
@@ -63,6 +69,7 @@ class AdoptionSimulationTest {
     }
 
     @Test
+    @Slow
     void aLossThatTheArchiveKeepsToItselfIsFound() {
         Simulation.assertFound("an archived loss that isn't told", seed -> new AdoptionSimulation(seed) {
             @Override

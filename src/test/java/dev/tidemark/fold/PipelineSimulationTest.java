@@ -15,6 +15,7 @@ import dev.tidemark.shard.PortMutants;
 import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -51,6 +52,7 @@ class PipelineSimulationTest {
 
     @Test
     @Tag("F11")
+    @Slow
     void aTrimBeforeTheFoldIsFound() {
         Simulation.assertFound("a trim that doesn't heed W", seed -> new PipelineSimulation(seed) {
             @Override
@@ -68,12 +70,14 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aReadThatLeavesOutEventsWhichBecameFinalMeanwhileIsFound() {
         Simulation.assertFoundSoon(
                 "a read that ends early", "is complete without", seed -> with(seed, Fault.ENDS_EARLY));
     }
 
     @Test
+    @Slow
     void aReadThatNeverEndsIsFound() {
         Simulation.assertFoundSoon("an endless read", "empty pages", seed -> with(seed, Fault.NEVER_ENDS));
     }
@@ -88,6 +92,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aTrimOfEventsThatTheTierLacksIsFound() {
         Simulation.assertFound("a trim that heeds W only", seed -> new PipelineSimulation(seed) {
             @Override
@@ -99,6 +104,7 @@ class PipelineSimulationTest {
 
     @Test
     @Tag("F15")
+    @Slow
     void aMissingFenceIsFound() {
         Simulation.assertFound("no fence", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -108,11 +114,13 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aPackUnderItsFirstIdIsFound() {
         Simulation.assertFoundSoon("a pack under its first id", "", seed -> with(seed, Bug.UNDER_FIRST_ID));
     }
 
     @Test
+    @Slow
     void aPackAroundAForeignEntryIsFound() {
         Simulation.assertFound("a pack without its guard entry", seed -> with(seed, Bug.NO_GUARD));
     }
@@ -124,6 +132,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aTrimOfAPackThatReachesAboveWIsFound() {
         Simulation.assertFoundSoon(
                 "a trim inside a pack above W", "isn't forced", seed -> new PipelineSimulation(seed) {
@@ -145,6 +154,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aClockThatIsBelievedWhateverItSaysIsFound() {
         Simulation.assertFound("a clock that is believed at once", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -154,6 +164,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void anErrorThatIsTakenForDataIsFound() {
         Simulation.assertFound("an error read as an empty range", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -163,6 +174,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void anAcknowledgementThatIsNotWrittenDownIsFound() {
         Simulation.assertFound("an older Redis that nobody notices", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -179,6 +191,7 @@ class PipelineSimulationTest {
                 "TAKES_A_KILL_FOR_A_STOP",
                 "GOES_ON_AT_THE_CLOCK"
             })
+    @Slow
     void aBugInTheRecoveryIsFound(RecoveryMutant mutant) {
         Simulation.assertFoundSoon(mutant.toString(), "", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -188,6 +201,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aHandOverThatDoesNotWaitForAppendsIsFound() {
         Simulation.assertFoundSoon("a hand-over with appends under way", "", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -200,6 +214,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aHandOverThatLeavesItsNoteDespiteALossAtTheEndIsFound() {
         Simulation.assertFoundSoon("a note despite a loss at the end", "ends with a loss", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -211,6 +226,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aReadThatStartsBehindALossIsFound() {
         Simulation.assertFound(
                 "a loss at the beginning that isn't told",
@@ -218,6 +234,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aGapThatBeginsTooLowIsFound() {
         Simulation.assertFound(
                 "a gap that has events which the reader was given",
@@ -244,6 +261,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aLossOfFilesThatNobodyIsToldOfIsFound() {
         Simulation.assertFound("a loss of files that isn't told", seed -> new PipelineSimulation(seed) {
             @Override
@@ -260,6 +278,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void anArchiveThatIsTakenForGrantedIsFound() {
         Simulation.assertFound("an archive that isn't proven", seed -> new PipelineSimulation(seed) {
             @Override
@@ -275,6 +294,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void filesThatArePrunedBeforeTheyAreAccountedForAreFound() {
         Simulation.assertFound("a prune of files that the next start needs", seed -> new PipelineSimulation(seed) {
             @Override
@@ -285,6 +305,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void aPruneOfTheNewestFileIsFound() {
         Simulation.assertFound("a prune of the newest file", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -294,6 +315,7 @@ class PipelineSimulationTest {
     }
 
     @Test
+    @Slow
     void prunedEventsThatNobodyIsToldOfAreFound() {
         Simulation.assertFound("pruned events that readers skip", seed -> new PipelineSimulation(seed) {
             @Override

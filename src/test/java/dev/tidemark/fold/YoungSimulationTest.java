@@ -2,6 +2,7 @@ package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Slow;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ class YoungSimulationTest {
 
     @ParameterizedTest
     @EnumSource(value = YoungSimulation.Mutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    @Slow
     void aBugIsFound(YoungSimulation.Mutant mutant) {
         String caught = LongStream.range(0, 2_000)
                 .mapToObj(seed -> symptom(seed, mutant))

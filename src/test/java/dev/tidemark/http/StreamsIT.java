@@ -9,6 +9,7 @@ import dev.tidemark.backend.Health;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.support.build.Smoke;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -403,6 +404,7 @@ class StreamsIT {
     }
 
     @Test
+    @Smoke
     void browsersGetTheConsoleAndItsFilesOncePerVersion() throws Exception {
         var home = edge.get("/", "Accept: text/html,*/*;q=0.8");
         assertEquals("text/html; charset=utf-8", home.header("content-type"));

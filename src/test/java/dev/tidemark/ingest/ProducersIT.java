@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest;
@@ -97,6 +98,7 @@ class ProducersIT {
     }
 
     @Test
+    @Smoke
     void aProducerIsAnsweredByTheRulesOfTheContract() {
         start();
         JsonObject first = stored(produce(3, 7, "1\n2\n3\n"));

@@ -4,11 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.support.build.Smoke;
 import java.net.URI;
 import org.junit.jupiter.api.Test;
 
 /** A server for tests, used as users do. */
 @TidemarkServer
+@Smoke
 class TidemarkServerIT {
     private final URI address;
 

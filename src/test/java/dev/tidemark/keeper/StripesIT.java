@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
@@ -156,6 +157,7 @@ class StripesIT {
 
     @Test
     @Tag("R28")
+    @Smoke
     void theCursorOfAnAppendHidesNothingOfOthersAlsoWhenItIsRepeated() {
         assertEquals(201, api().put("keys", "{\"stripes\":4}").status());
         Api.Answer first = once("first", "0");

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonArray;
@@ -248,6 +249,7 @@ class WindowIT {
     @Test
     @Tag("T7")
     @Tag("T11")
+    @Smoke
     void inAWindowShorterThanTheirDisorderLateEventsAreMarkedAndNoneIsLost() {
         assertEquals(201, api().put("short", "{\"acceptance_window\":\"1s\"}").status());
         List<JsonObject> quakes = quakes();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A data directory from before the first release, with the numbers from 1 to 1,000 in each stream. {@code SamplesIT} has the releases. */
+@Smoke
 class UpgradeIT {
     @TempDir
     Path folder;

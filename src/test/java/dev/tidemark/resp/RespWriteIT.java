@@ -15,6 +15,7 @@ import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.build.SkippedTests;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -98,6 +99,7 @@ class RespWriteIT {
     // ---- XADD
 
     @Test
+    @Smoke
     void anEntryIsAnEventWithItsFieldsAsJsonAndComesBackExactly() throws Exception {
         String id = ids(client.line("XADD fields * order 17")).get(0);
         client.ask("XADD", "fields", "*", "a", "\u00ff\u0000", "a", "");
@@ -299,6 +301,7 @@ class RespWriteIT {
     // ---- groups
 
     @Test
+    @Smoke
     void aGroupReadsTheArchiveAThousandEntriesAtATime() throws Exception {
         SERVER.api().put("history", "{\"live_max_events\":5}");
         List<String> added = add("history", 0, 11_200);
@@ -369,6 +372,7 @@ class RespWriteIT {
     }
 
     @Test
+    @Smoke
     void blockedConsumersGetAnEntryEachInTurn() throws Exception {
         client.line("XGROUP CREATE turns g $ MKSTREAM");
         try (RespSocket first = new RespSocket(PORT);

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.client.PlainRedis;
@@ -74,6 +75,7 @@ class RetentionIT {
     @Test
     @Tag("R27")
     @Tag("F10")
+    @Smoke
     void aTrimLeavesExactlyTheWindow() {
         create("exact", "{\"live_max_events\":101}");
         append("exact", numbered(0, 250));
@@ -297,6 +299,7 @@ class RetentionIT {
 
     @Test
     @Tag("F8")
+    @Smoke
     void anyRedisClientFindsTheSeamAndWhatLiesBehindIt() {
         create("seam", "{\"live_max_events\":40}");
         append("seam", numbered(0, 100));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.util.Collections;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Counts by time through the API of a real server. */
+@Smoke
 class CountsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
 import dev.tidemark.support.client.Follower;
@@ -71,6 +72,7 @@ class FiltersIT {
 
     @ParameterizedTest
     @CsvSource({"asc, after, 1", "asc, after, 1000", "desc, before, 1", "desc, before, 1000"})
+    @Smoke
     void pagesCountMatchesAndMayBeEmpty(String order, String bound, int limit) {
         List<Integer> found = new ArrayList<>();
         long searched = 0;
@@ -137,6 +139,7 @@ class FiltersIT {
     @CsvSource(
             delimiter = '#',
             value = {"plain#{}", "striped#{\"stripes\":3}", "windowed#{\"acceptance_window\":\"1m\"}"})
+    @Smoke
     void theLastMatchesAreFollowedByLiveOnes(String stream, String settings) throws IOException {
         assertEquals(201, api().put(stream, settings).status());
         append(stream, 0, 20);

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -194,6 +195,7 @@ class SpreadIT {
     }
 
     @Test
+    @Smoke
     void everyNodeGivesOneOrderInBothDirections() {
         List<String> ids = Filled.with(node(0), "order", SHARDS, 30).ids();
         // The newest events are probably still provisional.

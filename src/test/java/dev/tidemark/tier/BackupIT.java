@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
@@ -228,6 +229,7 @@ class BackupIT {
     }
 
     @Test
+    @Smoke
     void theNewServerHasEverythingUpToTheBackupAndGoesOn() {
         List<String> all = events(SERVER.api(), ORDERS);
         List<String> restored = events(second.api(), ORDERS);

@@ -13,6 +13,7 @@ import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
@@ -272,6 +273,7 @@ class VerifyIT {
     }
 
     @Test
+    @Smoke
     void anArchiveOfAKilledServerIsGoodAndSaysWhatIsNotProven() throws IOException {
         fill(2_000);
         server.kill();

@@ -11,6 +11,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
@@ -246,6 +247,7 @@ class YoungStreamsIT {
     }
 
     @Test
+    @Smoke
     void recordsAndErasuresDoNotWaitForTheLagOfTheTier() throws IOException {
         String url = dir.resolve("tier").toUri().toString();
         String[] tier = {"TIDEMARK_TIER_URL", url, "TIDEMARK_TIER_MAX_LAG", "1h"};

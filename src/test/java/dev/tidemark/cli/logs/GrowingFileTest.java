@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.text.TextEncoding;
+import dev.tidemark.support.build.Slow;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.Charset;
@@ -248,6 +249,7 @@ class GrowingFileTest {
     }
 
     @Test
+    @Slow
     void gigabytesOfNulsArePassedAndTheLossIsCounted() throws IOException {
         write(log, "1\n");
         assertEquals("1", rest());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.http.RawClient;
 import dev.tidemark.http.RawWebSocket;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
 import dev.tidemark.support.client.Follower;
@@ -127,6 +128,7 @@ class SubscriptionsIT {
     }
 
     @Test
+    @Smoke
     void batchesAreBoundedAndComplete() throws Exception {
         for (int from = 1; from <= 30_000; from += 10_000) {
             numbers("batches", from, from + 9_999);
@@ -227,6 +229,7 @@ class SubscriptionsIT {
     }
 
     @Test
+    @Smoke
     void anEventStreamResumesByItsIds() throws Exception {
         numbers("resume", 1, 10);
         String id;

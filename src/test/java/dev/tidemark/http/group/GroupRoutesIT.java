@@ -18,6 +18,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
@@ -97,6 +98,7 @@ class GroupRoutesIT {
     }
 
     @Test
+    @Smoke
     void eachVerbDoesWhatItSaysAndTheAuditAccountsForAll() {
         GroupCaller group = filled("verbs", 6, "");
         List<JsonObject> held = group.take("a", 5, "0s");
@@ -206,6 +208,7 @@ class GroupRoutesIT {
     }
 
     @Test
+    @Smoke
     void anEventThatIsNeverAcknowledgedComesAgainAndEndsAsADeadLetter() {
         GroupCaller group = filled("hanging", 1, "{'ack_wait':'50ms','max_deliveries':2}");
         assertEquals(List.of(1), field(group.take("a", 1, "0s"), "deliveries"));
@@ -373,6 +376,7 @@ class GroupRoutesIT {
     }
 
     @Test
+    @Smoke
     void anAdoptedStreamKeepsTheIdsOfRedis(@TempDir Path dir) throws Exception {
         try (RedisProcess redis = RedisProcess.start();
                 RespSocket producer = new RespSocket(redis.port());
@@ -553,6 +557,7 @@ class GroupRoutesIT {
         }
 
         @Test
+        @Smoke
         void manyEventsPassOnceThroughASocket() throws Exception {
             GroupCaller group = filled("many", 3_000, "");
             List<Integer> seen = new ArrayList<>();

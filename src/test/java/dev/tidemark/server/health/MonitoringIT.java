@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** {@code /metrics}, the board and the alert rules, with Prometheus itself. */
+@Smoke
 class MonitoringIT {
     private static final Path BOARD = Path.of("docs", "monitoring", "tidemark-dashboard.json");
     private static final Path ALERTS = Path.of("docs", "monitoring", "alerts.yaml");
