@@ -132,6 +132,7 @@ final class SharedClasses {
     private static ProcessBuilder java(String... words) {
         List<String> command =
                 new ArrayList<>(List.of(ServerProcess.java(), TestJvms.FIRST_COMPILER, "-cp", ServerProcess.jar()));
+        command.addAll(TestJvms.SHORT_WARM_UP);
         command.addAll(List.of(words));
         return new ProcessBuilder(command);
     }
