@@ -54,6 +54,11 @@ paths:
           in: query
           description: Begin with the first name above this one. `next` of the last page.
           schema: {type: string, minLength: 1}
+        - $ref: '#/components/parameters/prefix'
+        - name: delimiter
+          in: query
+          description: Streams with a `/` after the prefix are listed once, in `prefixes`, which counts towards `limit`. Excludes `contains`.
+          schema: {type: string, enum: ['/']}
         - name: contains
           in: query
           description: Only streams with this text in their names, in lower or upper case.
@@ -78,6 +83,10 @@ paths:
                   streams:
                     type: array
                     items: {$ref: '#/components/schemas/StreamSummary'}
+                  prefixes:
+                    description: Only with `delimiter`. The beginnings of the other names, through their next `/`.
+                    type: array
+                    items: {type: string}
                   next:
                     description: The value of `after` for the next page; null if this is the last one.
                     type: [string, 'null']
@@ -743,6 +752,65 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/groups:
+    get:
+      operationId: all_groups
+      tags: [groups]
+      summary: List the consumer groups of all streams that the caller may read
+      description: |
+        Sorted by stream. Wakes no idle stream. Each server looks at up to 1,000 streams with groups, and stops after half a second, so a page may
+        be short or empty. Only `"next":null` means the end.
+      parameters:
+        - name: after
+          in: query
+          description: Begin with the first stream above this name. `next` of the last page.
+          schema: {type: string, minLength: 1}
+        - $ref: '#/components/parameters/prefix'
+        - name: trouble
+          in: query
+          description: True for only the groups that have dead letters, or the field `trouble`.
+          schema: {type: boolean, default: false}
+        - name: limit
+          in: query
+          description: The page ends with the stream that brings it to so many groups.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+      responses:
+        '200':
+          description: A page of groups, without their lists of consumers.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [groups, unavailable, next]
+                additionalProperties: false
+                properties:
+                  groups:
+                    type: array
+                    items: {$ref: '#/components/schemas/Group'}
+                  unavailable:
+                    description: The streams of this page whose groups can't be read now.
+                    type: array
+                    items:
+                      type: object
+                      required: [stream, detail]
+                      additionalProperties: false
+                      properties:
+                        stream: {type: string}
+                        detail: {type: string}
+                  next:
+                    description: The value of `after` for the next page; null if this is the last one.
+                    type: [string, 'null']
+                  complete:
+                    description: False if the groups of some shards are missing, because their node is unreachable or lacks this route.
+                    const: false
+                  missing_shards:
+                    type: array
+                    items: {type: integer, minimum: 0}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/groups:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -1208,6 +1276,11 @@ components:
       description: The token as the password, with any user name. Not taken from pages of other origins. The server never asks for it.
 
   parameters:
+    prefix:
+      name: prefix
+      in: query
+      description: Only streams whose names begin with this text, of at most 200 bytes.
+      schema: {type: string, minLength: 1, maxLength: 200}
     stream:
       name: stream
       in: path
@@ -1480,6 +1553,10 @@ components:
           description: Number of events that were looked at.
           type: integer
           minimum: 0
+        incomparable:
+          description: Number of events that were left out after a condition failed on a value of another type. Absent if there is none.
+          type: integer
+          minimum: 1
         at:
           description: Time of the place at which the search stands, in Unix milliseconds, if that place has one.
           type: integer

@@ -2,6 +2,7 @@ package dev.tidemark.backend;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.read.Reads;
@@ -23,11 +24,9 @@ public record Backend(
         Reads reads,
         FoldRequests folds,
         Groups groups,
+        GroupOverview groupOverview,
         Health health,
         @Nullable Spreading spreading) {
-    public Backend(Ingest ingest, Reads reads, FoldRequests folds, Groups groups, Health health) {
-        this(ingest, reads, folds, groups, health, null);
-    }
 
     /**
      * A node's way to the members of spread streams.

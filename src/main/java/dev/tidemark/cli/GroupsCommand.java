@@ -8,9 +8,11 @@ import dev.tidemark.client.Group;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.id.Problem;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,10 +23,12 @@ import picocli.CommandLine.Parameters;
 /** {@code groups}: manages the consumer groups of a stream. Each subcommand is a method. */
 @Command(
         name = "groups",
-        description = "List, show, create, change, move or delete consumer groups, and retry their dead letters.",
+        description =
+                "List, show, create, change, move or delete consumer groups, and retry or discard their dead letters.",
         addMethodSubcommands = false)
 final class GroupsCommand implements Runnable {
-    static final List<String> SUBCOMMANDS = List.of("list", "show", "create", "set", "move", "retry", "delete");
+    static final List<String> SUBCOMMANDS =
+            List.of("list", "show", "create", "set", "move", "retry", "discard", "delete");
     private static final String SETTING = "A setting, such as ack_wait=5m or ordered=true; null resets it.";
 
     private final Terminal terminal;
@@ -149,11 +153,52 @@ final class GroupsCommand implements Runnable {
             @Parameters(index = "2..*", arity = "0..*", paramLabel = "ID", description = "The events (default: all).")
                     @Nullable
                     List<String> ids) {
-        Group.Settled settled = ask(named, group -> ids == null ? group.retryAll() : group.retry(ids));
-        print(named, settled.count() + (settled.count() == 1 ? " dead letter is" : " dead letters are") + " due again");
+        report(named, ask(named, group -> ids == null ? group.retryAll() : group.retry(ids)), "due again");
+    }
+
+    private void report(Named named, Group.Settled settled, String outcome) {
+        print(named, settled.count() + (settled.count() == 1 ? " dead letter is " : " dead letters are ") + outcome);
         if (!settled.ignored().isEmpty()) {
             throw CommandFailure.refused("these are no dead letters: " + String.join(" ", settled.ignored()));
         }
+    }
+
+    @Command(description = "Discard dead letters. The stream's events stay.", mixinStandardHelpOptions = true)
+    void discard(
+            @Mixin Named named,
+            @Option(names = "--yes", description = "Don't ask for confirmation on a terminal.") boolean yes,
+            @Option(names = "--all", description = "Discard all dead letters of the group.") boolean all,
+            @Parameters(index = "2..*", arity = "0..*", paramLabel = "ID", description = "The events.") @Nullable
+                    List<String> ids) {
+        if (all == (ids != null)) {
+            throw CommandFailure.usage("name either the ids of dead letters or --all");
+        }
+        if (all && !yes && !terminal.agrees("Discard all dead letters of the group '" + named.group() + "'?")) {
+            throw CommandFailure.refused("nothing was discarded");
+        }
+        report(named, ask(named, group -> acknowledgeDead(group, ids)), "discarded");
+    }
+
+    /**
+     * Acknowledges only ids that are listed as dead, because an ack would also end a pending event.
+     *
+     * @param ids null for all
+     */
+    private static Group.Settled acknowledgeDead(Group group, @Nullable List<String> ids) {
+        Set<String> unseen = new LinkedHashSet<>(ids == null ? List.of() : ids);
+        int count = 0;
+        String after = null;
+        do {
+            Group.Page page = group.dead(after);
+            List<String> dead = page.events().stream()
+                    .map(Group.Pending::id)
+                    .filter(id -> ids == null || unseen.contains(id))
+                    .toList();
+            dead.forEach(unseen::remove);
+            count += dead.isEmpty() ? 0 : group.ack(dead).count();
+            after = page.next();
+        } while (after != null && (ids == null || !unseen.isEmpty()));
+        return new Group.Settled(count, List.copyOf(unseen));
     }
 
     @Command(

@@ -49,7 +49,7 @@ final class StreamsCommand implements Runnable {
 
     @Override
     public void run() {
-        list(false);
+        list(false, "");
     }
 
     @Command(
@@ -58,9 +58,16 @@ final class StreamsCommand implements Runnable {
                 "age of the oldest and the newest event, and events a second since the first live one."
             },
             mixinStandardHelpOptions = true)
-    void list(@Option(names = "--total", description = TOTAL) boolean asked) {
+    void list(
+            @Option(names = "--total", description = TOTAL) boolean asked,
+            @Option(
+                            names = "--prefix",
+                            paramLabel = "TEXT",
+                            defaultValue = "",
+                            description = "Only streams whose names begin with this.")
+                    String prefix) {
         int unused = server.ask(client -> {
-            List<JsonFields> streams = all(client);
+            List<JsonFields> streams = all(client, prefix);
             StreamList list =
                     new StreamList(System.currentTimeMillis(), streams, asked || total || terminal.outIsTerminal());
             terminal.print(list.heading());
@@ -72,11 +79,18 @@ final class StreamsCommand implements Runnable {
 
     /** All streams, as the server describes them. */
     static List<JsonFields> all(TidemarkClient client) {
+        return all(client, "");
+    }
+
+    private static List<JsonFields> all(TidemarkClient client, String prefix) {
         List<JsonFields> all = new ArrayList<>();
         String after = null;
         do {
             Map<String, String> query = new LinkedHashMap<>();
             query.put("seam", "true");
+            if (!prefix.isEmpty()) {
+                query.put("prefix", prefix);
+            }
             if (after != null) {
                 query.put("after", after);
             }

@@ -34,6 +34,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     private @Nullable String cursor;
     private List<Integer> missingMembers = List.of();
     private @Nullable String stoppedAt;
+    private long incomparable;
     private boolean ended;
     private @Nullable TidemarkException failure;
 
@@ -93,6 +94,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     private void end(JsonFields fields) {
         cursor = fields.text("cursor", cursor == null ? "" : cursor);
         missingMembers = fields.integers("missing_members");
+        incomparable = incomparableIn(fields);
         stoppedAt = fields.text("next");
         // Only a tail with a filter lists its gaps here.
         fields.objects("gaps").forEach(gap -> range.gap(Gap.of(gap)));
@@ -126,6 +128,19 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     /** The {@link Tail#next} of {@link ReadRange#newest} with a filter, once the read has failed as {@code incomplete}. Otherwise null. */
     public @Nullable String stoppedAt() {
         return stoppedAt;
+    }
+
+    /**
+     * The number of events that a filter has left out after it met a value of another type, such as {@code "5"} in {@code @.n > 1}. Known once the
+     * range has ended.
+     */
+    public long incomparable() {
+        return incomparable;
+    }
+
+    static long incomparableIn(JsonFields response) {
+        byte[] searched = response.raw("searched");
+        return searched == null ? 0 : JsonFields.of(searched).number("incomparable", 0);
     }
 
     /** False if {@link #hasNext} would first have to wait for the server. That is the time to flush an output. */

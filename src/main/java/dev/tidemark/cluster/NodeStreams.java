@@ -6,6 +6,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupOverview;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Ingest;
@@ -49,6 +50,21 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         this.served = served;
         this.shards = shards.count();
         anywhere = new RemoteReads(shards);
+    }
+
+    /** The groups of the shards that are here. */
+    public GroupOverview groupOverview() {
+        return new GroupOverview(
+                this::withGroups,
+                name -> call(name, shard -> shard.groupOverview().groups().apply(name)));
+    }
+
+    private List<StreamName> withGroups(List<String> prefixes, String after, int limit) {
+        return served.values().stream()
+                .flatMap(shard -> shard.groupOverview().streams().list(prefixes, after, limit).stream())
+                .sorted(Comparator.comparing(StreamName::value))
+                .limit(limit)
+                .toList();
     }
 
     private Backend of(StreamName name) {

@@ -36,6 +36,11 @@ public record GroupInfo(
     /** @param idleMs time since its last call */
     public record Consumer(String name, long pending, long idleMs) {}
 
+    /** True if somebody has to act: the group has dead letters, or can't deliver. */
+    public boolean isInTrouble() {
+        return dead > 0 || !trouble.isEmpty();
+    }
+
     /** Number of passed events that are accounted for not at all, or twice; must be 0. */
     public long mismatches() {
         return Math.abs(tally.passed() - tally.acknowledged() - tally.filtered() - tally.missed() - pending - dead);

@@ -108,7 +108,7 @@ public record GroupSettings(
         if (written != null && !(written instanceof String)) {
             throw wrong("filter", written.toString(), "the text of a filter, or null");
         }
-        return written == null ? null : Filter.parse((String) written).text();
+        return written == null ? null : Filter.parse((String) written).storedText();
     }
 
     private static Problem wrong(String key, String text, String allowed) {

@@ -13,6 +13,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.follow.ConsumerRoutes;
 import dev.tidemark.http.follow.FollowRoutes;
+import dev.tidemark.http.group.AllGroups;
 import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.http.group.GroupRoutes;
 import dev.tidemark.runtime.Clock;
@@ -83,6 +84,12 @@ final class Routes {
         plain("delete", Right.ADMIN, "", streams::delete, HttpMethod.DELETE);
         groups(new GroupRoutes(backend), consumers);
         at("streams", "/v1/streams", streams::list, HttpMethod.GET, HttpMethod.HEAD);
+        at(
+                "all_groups",
+                "/v1/groups",
+                exchange -> AllGroups.list(exchange, backend.groupOverview(), clock),
+                HttpMethod.GET,
+                HttpMethod.HEAD);
         at("live", "/health/live", server::live, HttpMethod.GET, HttpMethod.HEAD);
         at("ready", "/health/ready", server::ready, HttpMethod.GET, HttpMethod.HEAD);
         at("metrics", "/metrics", server::metrics, HttpMethod.GET, HttpMethod.HEAD);

@@ -26,7 +26,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -55,37 +54,25 @@ final class StreamRoutes {
         ListQuery query = ListQuery.of(exchange.target.query());
         Caller caller = exchange.caller();
         caller.mustBeKnown();
-        List<StreamInfo> found = find(caller.readable(), query.after(), query.part(), query.limit() + 1);
-        List<StreamInfo> shown = found.subList(0, Math.min(query.limit(), found.size()));
-        List<Future<Seam>> seams =
-                shown.stream().map(stream -> reads.seam(stream.id().name())).toList();
-        boolean more = found.size() > shown.size();
+        ListPage page = ListPage.find(ingest, caller.readable(), query);
+        List<Future<Seam>> seams = page.streams().stream()
+                .map(stream -> reads.seam(stream.id().name()))
+                .toList();
         exchange.onResult(
-                Future.join(seams),
-                all -> exchange.guard(() -> exchange.json(200, list(shown, seams, query.withSeam(), more))));
+                Future.join(seams), all -> exchange.guard(() -> exchange.json(200, list(page, seams, query))));
     }
 
-    /** The first streams with {@code part} in their names, in lower or upper case. */
-    private List<StreamInfo> find(List<String> prefixes, String after, String part, int limit) {
-        if (part.isEmpty()) {
-            return ingest.streams(prefixes, after, limit);
-        }
-        String wanted = part.toLowerCase(Locale.ROOT);
-        return ingest.streams(
-                prefixes, after, name -> name.toLowerCase(Locale.ROOT).contains(wanted), limit);
-    }
-
-    private static String nameOf(StreamInfo stream) {
-        return stream.id().name().value();
-    }
-
-    private static JsonOut list(List<StreamInfo> shown, List<Future<Seam>> seams, boolean withSeam, boolean more) {
+    private static JsonOut list(ListPage page, List<Future<Seam>> seams, ListQuery query) {
+        List<StreamInfo> shown = page.streams();
         JsonOut json = new JsonOut(256 + 400 * shown.size()).ascii("{\"streams\":[");
         for (int i = 0; i < shown.size(); i++) {
-            summary(shown.get(i), seams.get(i), withSeam, json.ascii(i == 0 ? "{" : ",{"));
+            summary(shown.get(i), seams.get(i), query.withSeam(), json.ascii(i == 0 ? "{" : ",{"));
         }
-        String next = more ? nameOf(shown.get(shown.size() - 1)) : null;
-        return json.ascii("],\"next\":").value(next).ascii("}");
+        json.ascii("]");
+        if (query.range().withFolders()) {
+            json.ascii(",\"prefixes\":").value(page.folders());
+        }
+        return json.ascii(",\"next\":").value(page.next()).ascii("}");
     }
 
     /** Writes one stream of the list. A stream without an available seam is listed all the same, and says so. */

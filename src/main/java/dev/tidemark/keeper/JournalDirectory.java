@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -29,6 +30,22 @@ public record JournalDirectory(StreamDirectory streams) {
                 .takeWhile(StreamName::isJournal)
                 .map(StreamName::owner)
                 .toList();
+    }
+
+    /** The first of those names above {@code after} that have one of the prefixes. */
+    public List<StreamName> owners(List<String> prefixes, String after, int limit) {
+        List<StreamName> found = new ArrayList<>();
+        for (String prefix : StreamList.widest(prefixes)) {
+            String wanted = StreamName.journalPrefix(prefix);
+            String name = prefix.compareTo(after) > 0
+                    ? streams.awake.ceilingKey(wanted)
+                    : streams.awake.higherKey(StreamName.journalPrefix(after));
+            while (name != null && name.startsWith(wanted) && found.size() < limit) {
+                found.add(new StreamName(name).owner());
+                name = streams.awake.higherKey(name);
+            }
+        }
+        return found;
     }
 
     /** The journal of a stream. A new one is made in the turn of the stream's name, so that a deletion of the stream finds it. */

@@ -35,8 +35,9 @@ public record ReadPage(
     }
 
     /** The same page with only some of its events. The others count as skipped. */
-    public ReadPage keeping(List<Slice> kept) {
-        return new ReadPage(kept, gaps, cursor, end, bounded, complete, skipped.plus(Skipped.between(events, kept)));
+    public ReadPage keeping(List<Slice> kept, long incomparable) {
+        return new ReadPage(
+                kept, gaps, cursor, end, bounded, complete, skipped.plus(Skipped.between(events, kept, incomparable)));
     }
 
     /** The same page, with more events that were left out on the way. */

@@ -113,9 +113,11 @@ public final class LocalReads implements ShardReads {
     /** Keeps events that don't match from crossing the network. */
     private static ReadPage thinned(ReadPage page, ReadRequest request) {
         String filter = request.filter();
-        return filter == null
-                ? page
-                : page.keeping(new Sieve(Filter.parse(filter)).thin(page.events(), request.descending()));
+        if (filter == null) {
+            return page;
+        }
+        Sieve sieve = new Sieve(Filter.parse(filter));
+        return page.keeping(sieve.thin(page.events(), request.descending()), sieve.takeIncomparable());
     }
 
     /**

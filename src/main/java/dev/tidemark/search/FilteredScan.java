@@ -47,7 +47,7 @@ final class FilteredScan implements Reads.Scan {
     }
 
     private ReadPage matches(ReadPage looked) {
-        ReadPage page = looked.keeping(sieve.keep(looked.events()));
+        ReadPage page = looked.keeping(sieve.keep(looked.events()), sieve.takeIncomparable());
         int count = Slice.count(page.events());
         search.figures().count(count + page.skipped().events(), Math.min(count, limit));
         search.client().skipped(page.skipped().bytes());

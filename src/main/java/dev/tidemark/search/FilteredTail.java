@@ -48,6 +48,7 @@ final class FilteredTail {
     private boolean full;
 
     private long searchedEvents;
+    private long incomparable;
     private long searchedBytes;
     private boolean complete = true;
 
@@ -62,7 +63,7 @@ final class FilteredTail {
     Future<FoundTail> read() {
         return search.reads().tail(search.name(), 0, view, bytesMax).compose(end -> {
             if (n == 0) {
-                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0, older));
+                return Future.succeededFuture(new FoundTail(end, List.of(), null, 0, 0, older));
             }
             complete = end.complete();
             Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
@@ -134,6 +135,7 @@ final class FilteredTail {
         complete &= page.complete();
         gaps.addAll(page.gaps());
         searchedEvents += Slice.count(page.events()) + page.skipped().events();
+        incomparable += page.skipped().incomparable();
         searchedBytes += page.searchedBytes();
         // Events that aren't final come in any order, so each is a slice of its own.
         List<Slice> matches = new ArrayList<>();
@@ -178,6 +180,7 @@ final class FilteredTail {
                 // A client that went on would take the result for whole.
                 complete ? next : null,
                 searchedEvents,
+                incomparable,
                 older);
     }
 

@@ -13,9 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param gaps those between the oldest place that was looked at and the end, oldest first
  * @param next the {@code before} with which a descending read goes on; null unless the search stopped early, and nothing was away
  * @param searchedEvents number of events that were looked at
+ * @param incomparable see {@link dev.tidemark.event.filter.Skipped}
  */
 public record FoundTail(
-        TailAnswer tail, List<Gap> gaps, @Nullable Cursor next, long searchedEvents, OlderMatches older) {
+        TailAnswer tail,
+        List<Gap> gaps,
+        @Nullable Cursor next,
+        long searchedEvents,
+        long incomparable,
+        OlderMatches older) {
 
     /** The same result for a subscriber, which reads the events again. */
     public FoundTail withoutEvents() {
@@ -24,6 +30,7 @@ public record FoundTail(
                 gaps,
                 next,
                 searchedEvents,
+                incomparable,
                 older);
     }
 }

@@ -262,6 +262,7 @@ final class ClusterNode extends Service {
                         reads,
                         reads,
                         groups,
+                        streams.groupOverview(),
                         edges.withResp(health),
                         new Backend.Spreading(spreads, node, shards.served())),
                 http,

@@ -321,7 +321,7 @@ public final class Shard {
                 Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", Math.max(1, machine.cores() / 2)));
         StreamIngest ingest =
                 new StreamIngest(directory, appends, storage::keep, options.limits(), parsing, new VertxLoops(vertx));
-        return new Backend(ingest, reads, this::foldNow, groups, health);
+        return new Backend(ingest, reads, this::foldNow, groups, journals.overview(groups), health, null);
     }
 
     private Future<Position> foldNow(StreamName name) {

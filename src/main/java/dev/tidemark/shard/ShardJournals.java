@@ -5,10 +5,12 @@ import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.GroupStore;
 import dev.tidemark.group.JournalLog;
 import dev.tidemark.group.Source;
 import dev.tidemark.group.StoredSource;
+import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
@@ -73,6 +75,10 @@ final class ShardJournals implements GroupStore {
     @Override
     public List<StreamName> withJournals() {
         return directory.owners();
+    }
+
+    GroupOverview overview(ShardGroups groups) {
+        return new GroupOverview(directory::owners, groups::glance);
     }
 
     private final class Log implements JournalLog {

@@ -104,6 +104,31 @@ class FilterOptionIT {
         return run.command(Stream.concat(Stream.of(line.split(" ")), more).toArray(String[]::new));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"read long", "read long --reverse", "tail long"})
+    void valuesThatCannotBeComparedAreCountedOnce(String line) {
+        Run run = new Run();
+        assertEquals(0, command(run, SERVER.url(), "@.pad < 0 || @.n == 7", line), run::err);
+        assertEquals(List.of(7), numbers(run));
+        assertTrue(run.err().contains("skipped " + (EVENTS - 1) + " events with a value"), run::err);
+    }
+
+    @Test
+    void theFinishCanBeLeftOutAndIsNotCountedThen() {
+        append("run", 0, 3);
+        for (boolean finished : List.of(false, true)) {
+            if (finished) {
+                client.producer("run").finish("done");
+            }
+            assertEquals(List.of(), printed("@.n == 9", "read run --no-finish"));
+            assertEquals(List.of(2), printed("@.n", "tail run -n 1 --no-finish"));
+            assertEquals(List.of(2, 1), printed("@.n", "read run --reverse --limit 2 --no-finish"));
+            Run plain = new Run();
+            assertEquals(0, plain.command("tail", "run", "-n1", "--no-finish", "--output=data", "--url", SERVER.url()));
+            assertEquals(List.of(2), numbers(plain));
+        }
+    }
+
     private static List<Integer> printed(String filter, String line) {
         Run run = new Run();
         assertEquals(0, command(run, SERVER.url(), filter, line), run::err);
@@ -212,7 +237,10 @@ class FilterOptionIT {
         String filter = RARE.replace("@.n", "number(@.n)");
         assertEquals(List.of(900, 901, 1_998, 1_999), printed(filter, "tail orders -n 4"));
         assertEquals(List.of(7, 900, 901, 1_998, 1_999), printed(filter, "read orders"));
-        assertEquals(List.of(), printed(RARE, "read orders"));
+        Run unconverted = new Run();
+        assertEquals(0, command(unconverted, SERVER.url(), RARE, "read orders"));
+        assertEquals(List.of(), numbers(unconverted));
+        assertTrue(unconverted.err().contains("skipped " + EVENTS + " events"), unconverted::err);
         assertEquals(List.of(1_999), numbers(client.tail("orders", 1, filter).events().stream()));
     }
 

@@ -277,6 +277,14 @@ class WorkersIT {
             assertFails(
                     1, "no dead letters: EVT00000000001", run("groups", "retry", "managed", "g", id, "EVT00000000001"));
             assertEquals(List.of(0, 1, 1), group.counts());
+            assertFails(1, "no dead letters: " + id, run("groups", "discard", "managed", "g", id));
+            assertFails(2, "or --all", run("groups", "discard", "managed", "g"));
+            assertEquals(List.of("g: 1 dead letter is discarded"), said("groups", "discard", "managed", "g", "--all"));
+            assertEquals(List.of(1, 1, 0), group.counts());
+            assertEquals(
+                    1, group.settle("reject", "a", group.take("a", 1, "5s"), "").getInteger("count"));
+            assertEquals(List.of("g: 1 dead letter is discarded"), said("groups", "discard", "managed", "g", id));
+            assertFails(2, "can't use has_text", run("groups", "create", "managed", "h", "filter=has_text(@, 'a')"));
             assertEquals(List.of("g: deleted"), said("groups", "delete", "managed", "g"));
             assertFails(1, "has no group 'g'", run("groups", "set", "managed", "g", "ack_wait=1s"));
             assertEquals(201, group.put("").status());

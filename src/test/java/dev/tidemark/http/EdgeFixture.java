@@ -108,7 +108,7 @@ final class EdgeFixture implements AutoCloseable {
     HttpEdge newEdge(Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
         return new HttpEdge(
                 vertx,
-                new Backend(ingest, reads, folds, groups.port, () -> checks),
+                new Backend(ingest, reads, folds, groups.port, groups.overview, () -> checks, null),
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),

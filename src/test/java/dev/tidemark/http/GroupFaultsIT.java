@@ -88,6 +88,14 @@ class GroupFaultsIT {
     }
 
     @Test
+    void theListOfAllGroupsNamesASilentStreamAndEndsItsPageThere() throws Exception {
+        JsonObject page = EdgeFixture.json(edge.ask("GET", "/v1/groups"));
+
+        assertEquals("a", page.getJsonArray("unavailable").getJsonObject(0).getString("stream"));
+        assertEquals("a", page.getString("next"));
+    }
+
+    @Test
     void aTakeIsWithdrawnByItsTicketWhenItsClientLeaves() throws Exception {
         String body = "{\"consumer\":\"a\",\"wait\":\"30s\"}";
         Take take;

@@ -3,6 +3,8 @@ package dev.tidemark.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Groups whose calls a test answers itself, one by one. */
 final class ScriptedGroups {
@@ -27,6 +30,10 @@ final class ScriptedGroups {
                 calls.add(call);
                 return call.answer().future();
             });
+
+    /** Has the streams {@code a} and {@code b}, whatever is asked. */
+    final GroupOverview overview = new GroupOverview(
+            (prefixes, after, limit) -> Stream.of("a", "b").map(StreamName::new).toList(), port::list);
 
     /** Waits for the next call, which must be one of that method. */
     Call next(String method) throws InterruptedException {

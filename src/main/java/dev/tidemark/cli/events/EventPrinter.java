@@ -19,6 +19,8 @@ final class EventPrinter {
     private final EventForm form;
     private final boolean searches;
     private long printed;
+    private boolean omitsFinish;
+    private long printedMax = Long.MAX_VALUE;
 
     EventPrinter(Terminal terminal, EventForm form) {
         this(terminal, form, false);
@@ -29,6 +31,12 @@ final class EventPrinter {
         this.terminal = terminal;
         this.form = form;
         this.searches = searches;
+    }
+
+    /** Leaves out the finish of a stream, and prints at most so many other events. */
+    void omitFinish(long eventsMax) {
+        omitsFinish = true;
+        printedMax = eventsMax;
     }
 
     /**
@@ -52,6 +60,7 @@ final class EventPrinter {
         } finally {
             terminal.clearProgress();
             terminal.flush();
+            noteIncomparable(range.incomparable());
         }
     }
 
@@ -92,9 +101,21 @@ final class EventPrinter {
         found.gaps().forEach(this::note);
         found.events().forEach(this::print);
         terminal.flush();
+        noteIncomparable(found.incomparable());
+    }
+
+    void noteIncomparable(long events) {
+        if (events > 0) {
+            terminal.note(
+                    "the filter skipped " + (events == 1 ? "1 event" : events + " events")
+                            + " with a value that it can't compare: 5 and \"5\" differ, and number(@.name) reads only plain numbers");
+        }
     }
 
     void print(Event event) {
+        if ((omitsFinish && event.isFinish()) || printed == printedMax) {
+            return;
+        }
         terminal.print(form.print(event));
         terminal.print(LINE_END);
         printed++;

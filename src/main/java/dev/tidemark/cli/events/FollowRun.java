@@ -63,6 +63,7 @@ final class FollowRun implements Subscriber {
         found.gaps().forEach(printer::note);
         found.events().stream().filter(event -> !event.isFinish()).forEach(printer::print);
         terminal.flush();
+        printer.noteIncomparable(found.incomparable());
         if (!found.complete()) {
             terminal.note(printer.incomplete(found));
         }

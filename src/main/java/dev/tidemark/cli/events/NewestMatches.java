@@ -40,6 +40,7 @@ record NewestMatches(String stream, int n, View view, String filter) {
                 .before(before)
                 .limit(n - events.size())
                 .takingGaps(gaps::addFirst);
+        long incomparable = newest.incomparable();
         boolean whole = true;
         String stop = null;
         try (EventReader older = client.read(stream, range)) {
@@ -51,6 +52,7 @@ record NewestMatches(String stream, int n, View view, String filter) {
                     bytes += events.getFirst().json().length;
                 }
             }
+            incomparable += older.incomparable();
         } catch (TidemarkException e) {
             if (!e.type().equals(TidemarkException.INCOMPLETE)) {
                 throw e;
@@ -63,6 +65,7 @@ record NewestMatches(String stream, int n, View view, String filter) {
                 newest.cursor(),
                 newest.missingMembers(),
                 stop,
-                gaps.stream().distinct().toList());
+                gaps.stream().distinct().toList(),
+                incomparable);
     }
 }

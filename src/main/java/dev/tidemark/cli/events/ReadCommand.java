@@ -27,6 +27,9 @@ public final class ReadCommand extends StreamCommand {
     @Mixin
     private FilterOption filter = new FilterOption();
 
+    @Mixin
+    private FinishOption finish = new FinishOption();
+
     @Option(names = "--limit", paramLabel = "N", description = "At most so many events (default: no limit).")
     private @Nullable String limit;
 
@@ -62,7 +65,7 @@ public final class ReadCommand extends StreamCommand {
         ReadRange range = start.of(filter.of(ReadRange.all()), times)
                 .parameter("before", before)
                 .parameter("to", to == null ? null : TimeArgument.parameter(times.parseEnd("--to", to)))
-                .parameter("limit", limit == null ? null : Arguments.count("--limit", limit))
+                .parameter("limit", finish.limit(limit == null ? null : Arguments.count("--limit", limit), printer))
                 .parameter("order", reverse ? "desc" : null)
                 .notingGaps(printer::note);
         start.await(server, name, terminal);

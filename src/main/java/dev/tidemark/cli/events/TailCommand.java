@@ -36,6 +36,9 @@ public final class TailCommand extends StreamCommand {
     @Mixin
     private FilterOption filter = new FilterOption();
 
+    @Mixin
+    private FinishOption finish = new FinishOption();
+
     @Option(
             names = {"-f", "--follow"},
             description =
@@ -61,14 +64,15 @@ public final class TailCommand extends StreamCommand {
             throw CommandFailure.usage(
                     "-n excludes --after and --from, which --since stands for: after a start, all events are printed");
         }
-        long n = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
+        long wanted = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
         String name = Arguments.stream(stream);
-        int newest = (int) Math.min(n, Integer.MAX_VALUE);
         String condition = filter.text();
         EventPrinter printer = new EventPrinter(terminal, output, condition != null);
         if (!follow) {
             start.await(server, name, terminal);
         }
+        long n = finish.newest(wanted, printer, server, name);
+        int newest = (int) Math.min(n, Integer.MAX_VALUE);
         if (condition != null && !start.isGiven()) {
             search(new NewestMatches(name, newest, view(), condition), printer);
             return;

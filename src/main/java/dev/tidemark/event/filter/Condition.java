@@ -1,5 +1,7 @@
 package dev.tidemark.event.filter;
 
+import java.util.function.Predicate;
+
 /** A filter, or a part of one that is true or false. Immutable. */
 interface Condition {
     boolean holds(Payload payload);
@@ -63,22 +65,47 @@ interface Condition {
     }
 
     static Condition compare(Operand operand, Comparison comparison, Value literal) {
-        Condition compared = payload -> comparison.holdsFor(operand.in(payload), literal);
-        return comparison == Comparison.EQUAL ? needing(literal, compared) : compared;
+        Predicate<Value> test = value -> comparison.holdsFor(value, literal);
+        Predicate<Value> clashes = value -> value.clashesWith(literal);
+        return comparison == Comparison.EQUAL
+                ? needing(literal, operand, test, clashes)
+                : testing(operand, test, clashes);
     }
 
     static Condition startsWith(Operand operand, Value literal) {
-        return needing(literal, payload -> operand.in(payload).startsWith(literal));
+        return needing(literal, operand, value -> value.startsWith(literal), value -> value.clashesWith(literal));
     }
 
     static Condition contains(Operand operand, Value literal) {
         TextSearch search = literal.search();
-        return needing(literal, payload -> operand.in(payload).contains(literal, search));
+        return needing(
+                literal,
+                operand,
+                value -> value.contains(literal, search),
+                value -> !value.isArray() && value.clashesWith(literal));
     }
 
-    /** Spares most payloads the walk, for a condition that only holds if some string has the literal's text. */
-    private static Condition needing(Value literal, Condition condition) {
+    /** @param clashes true for a value that fails the test because of its type */
+    private static Condition testing(Operand operand, Predicate<Value> test, Predicate<Value> clashes) {
+        return payload -> {
+            Value value = operand.in(payload);
+            boolean holds = test.test(value);
+            payload.incomparable |= !holds && clashes.test(value);
+            return holds;
+        };
+    }
+
+    /**
+     * Spares most payloads the walk, for a test that only holds if some string has the literal's text. The types in those payloads stay unseen, so
+     * a value clashes only if it has the text too.
+     */
+    private static Condition needing(Value literal, Operand operand, Predicate<Value> test, Predicate<Value> clashes) {
+        if (!literal.isString()) {
+            return testing(operand, test, clashes);
+        }
         TextSearch search = literal.search();
-        return literal.isString() ? payload -> payload.mayHave(search) && condition.holds(payload) : condition;
+        Condition condition =
+                testing(operand, test, clashes.and(value -> search.isIn(value.bytes, value.from, value.to)));
+        return payload -> payload.mayHave(search) && condition.holds(payload);
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Problem;
 import java.util.List;
 
 /** A condition on an event's payload. A filter never fails on an event. Immutable. */
@@ -9,20 +10,36 @@ public final class Filter {
     final PathTree paths;
 
     private final String text;
+    private final boolean usesHasText;
 
-    Filter(String text, Condition condition, PathTree paths) {
+    Filter(String text, Condition condition, PathTree paths, boolean usesHasText) {
+        this.usesHasText = usesHasText;
         this.text = text;
         this.condition = condition;
         this.paths = paths;
     }
 
-    /** @throws dev.tidemark.event.id.Problem bad request, with the place, the cause and an example */
+    /** @throws Problem bad request, with the place, the cause and an example */
     public static Filter parse(String text) {
         return new FilterParser(text).filter();
     }
 
     /** The filter as it was written. */
     public String text() {
+        return text;
+    }
+
+    /**
+     * The text for a group's journal. Every server that accepts the stored format must be able to parse it.
+     *
+     * @throws Problem bad request, if the filter has a function that is newer than that format
+     */
+    public String storedText() {
+        if (usesHasText) {
+            throw Problem.badParameter(
+                    "filter",
+                    "a group's filter can't use has_text or has_text_any_case; allowed are contains, starts_with, number and text");
+        }
         return text;
     }
 

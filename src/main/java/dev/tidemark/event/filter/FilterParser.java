@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *  all    = basic { "&amp;&amp;" basic }
  *  basic  = [ "!" ] ( "(" any ")" | path | test )  |  side ( "==" | "!=" | "&lt;" | "&lt;=" | "&gt;" | "&gt;=" ) side
  *  test   = ( "contains" | "starts_with" ) "(" ( path | "text(@)" ) "," literal ")"
+ *         | ( "has_text" | "has_text_any_case" ) "(" path "," string ")"
  *  side   = literal | path | "text(@)" | "number(" path ")"             one of the two sides is a literal
  *  path   = "@" { "." name | "[" ( string | index ) "]" }
  * </pre>
@@ -32,6 +33,7 @@ public final class FilterParser {
 
     private int conditions;
     private int depth;
+    private boolean usesHasText;
 
     /** A part of a condition. A path has an operand too, and so has a literal. */
     private record Term(
@@ -54,7 +56,7 @@ public final class FilterParser {
             throw text.peek() == ')' ? text.wrong("the bracket closes nothing", "(@.a || @.b) && @.c") : unexpected();
         }
         root.numberFrom(0);
-        return new Filter(source, condition, root);
+        return new Filter(source, condition, root, usesHasText);
     }
 
     private void checkCharacters() {
@@ -219,7 +221,12 @@ public final class FilterParser {
             case "text" -> new Term(start, rawText(), null, null, null);
             case "number" -> new Term(start, number(), null, null, null);
             case "contains", "starts_with" -> new Term(start, null, null, null, search(name));
-            default -> throw text.wrong(start, "the functions are contains, starts_with, number and text", SEARCH);
+            case "has_text", "has_text_any_case" -> new Term(start, null, null, null, hasText(name));
+            default ->
+                throw text.wrong(
+                        start,
+                        "the functions are contains, has_text, has_text_any_case, starts_with, number and text",
+                        SEARCH);
         };
         if (!text.takes(")")) {
             throw text.wrong("')' must end " + name + " here", "number(@.sum) >= 100 || " + SEARCH);
@@ -258,6 +265,16 @@ public final class FilterParser {
                     start, name + " looks for a string" + (contains ? ", a number, true, false or null" : ""), example);
         }
         return contains ? Condition.contains(searched, wanted) : Condition.startsWith(searched, wanted);
+    }
+
+    private Condition hasText(String name) {
+        PathTree path = text.sees("@") ? path() : null;
+        if (path == null || !text.takes(",") || !(text.sees("\"") || text.sees("'"))) {
+            throw text.wrong(name + " takes a path, a comma, and a string", name + "(@, \"timeout\")");
+        }
+        usesHasText = true;
+        LooseSearch search = new LooseSearch(Value.ofText(text.string()), name.equals("has_text_any_case"));
+        return payload -> payload.hasText(path, search);
     }
 
     private @Nullable Value literalAt(int start) {

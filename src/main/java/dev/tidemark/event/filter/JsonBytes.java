@@ -7,6 +7,9 @@ import dev.tidemark.event.chunk.ByteScan;
  * {@code to}, and each returns at most that.
  */
 final class JsonBytes {
+    /** The signs that a backslash escapes, in JSON or in a filter. Before any other, the backslash stays. */
+    private static final String ESCAPES = "\"\\/'bfnrt";
+
     private JsonBytes() {}
 
     /** The first place from {@code from} on that has neither space, nor a comma or colon. */
@@ -92,7 +95,7 @@ final class JsonBytes {
                 boolean pair = low >= 0 && Character.isLowSurrogate((char) low);
                 length = ByteScan.putUtf8(pair ? Character.toCodePoint((char) unit, (char) low) : unit, target, length);
                 at += pair ? 12 : 6;
-            } else if (json[at] == '\\' && at + 1 < to) {
+            } else if (json[at] == '\\' && at + 1 < to && ESCAPES.indexOf(json[at + 1]) >= 0) {
                 target[length++] = escaped(json[at + 1]);
                 at += 2;
             } else {

@@ -25,6 +25,10 @@ final class Payload {
     private final int[] ends;
 
     private final Value value = new Value();
+    private final LooseSearch.Scratch scratch = new LooseSearch.Scratch();
+
+    /** True once a condition has failed on a value of another type. */
+    boolean incomparable;
 
     private String type = ContentType.JSON;
     private byte[] bytes = NOTHING;
@@ -43,12 +47,14 @@ final class Payload {
         bytes = source;
         from = start;
         to = end;
+        incomparable = false;
         form = Form.UNSEEN;
     }
 
     /** Lets go of the bytes, which may be a large chunk's. */
     void unload() {
         bytes = NOTHING;
+        scratch.shrink();
         value.setNothing();
     }
 
@@ -82,6 +88,11 @@ final class Payload {
     Value text() {
         value.setText(bytes, from, to);
         return value;
+    }
+
+    /** True if a value has a text. The whole payload is searched as its bytes, whatever its type. */
+    boolean hasText(PathTree path, LooseSearch search) {
+        return path.number == 0 ? search.isIn(text(), scratch) : has(path) && search.isIn(at(path), scratch);
     }
 
     private Form look() {

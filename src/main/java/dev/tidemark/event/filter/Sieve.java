@@ -13,6 +13,7 @@ public final class Sieve {
 
     private long skippedEvents;
     private long skippedBytes;
+    private long incomparable;
 
     public Sieve(Filter filter) {
         condition = filter.condition;
@@ -27,6 +28,7 @@ public final class Sieve {
         payload.load(type, source, from, from + length);
         boolean passes = condition.holds(payload);
         payload.unload();
+        incomparable += !passes && payload.incomparable ? 1 : 0;
         return passes;
     }
 
@@ -80,9 +82,16 @@ public final class Sieve {
         return skippedBytes;
     }
 
+    /** The {@link Skipped#incomparable} among the events that haven't passed since the last call. */
+    public long takeIncomparable() {
+        long taken = incomparable;
+        incomparable = 0;
+        return taken;
+    }
+
     /** The events that were counted since the last call. */
     public Skipped takeSkipped() {
-        Skipped skipped = new Skipped(skippedEvents, skippedBytes);
+        Skipped skipped = new Skipped(skippedEvents, skippedBytes, takeIncomparable());
         skippedEvents = 0;
         skippedBytes = 0;
         return skipped;

@@ -17,7 +17,8 @@ final class Value {
     private static final int KEPT_BYTES_MAX = 4 << 10;
 
     private enum Kind {
-        /** A missing value, or an object: no literal is like these. */
+        MISSING,
+        /** An object, or a value that holds no number where one is wanted: no literal is like these. */
         OTHER,
         NULL,
         TRUE,
@@ -32,7 +33,7 @@ final class Value {
     int from;
     int to;
 
-    private Kind kind = Kind.OTHER;
+    private Kind kind = Kind.MISSING;
     private final Decimal number = new Decimal();
     private byte[] unescaped = NO_BYTES;
     private @Nullable Value element;
@@ -55,8 +56,25 @@ final class Value {
         return kind == Kind.STRING;
     }
 
+    boolean isArray() {
+        return kind == Kind.ARRAY;
+    }
+
+    /** True if this value and a literal have different types. Missing values and nulls are usual, and don't count. */
+    boolean clashesWith(Value literal) {
+        return kind != literal.kind
+                && kind != Kind.MISSING
+                && kind != Kind.NULL
+                && literal.kind != Kind.NULL
+                && !(isBoolean() && literal.isBoolean());
+    }
+
+    private boolean isBoolean() {
+        return kind == Kind.TRUE || kind == Kind.FALSE;
+    }
+
     void setNothing() {
-        set(Kind.OTHER, NO_BYTES, 0, 0);
+        set(Kind.MISSING, NO_BYTES, 0, 0);
     }
 
     void setText(byte[] utf8, int start, int end) {
@@ -92,10 +110,10 @@ final class Value {
         this.to = end;
     }
 
-    /** Leaves a number as it is, and takes the number that a string holds. Any other value becomes a missing one. */
+    /** Leaves a number as it is, and takes the number that a string holds. Any other value becomes unlike every literal. */
     void keepNumber() {
         boolean isNumber = kind == Kind.NUMBER || (kind == Kind.STRING && number.read(bytes, from, to));
-        kind = isNumber ? Kind.NUMBER : Kind.OTHER;
+        kind = isNumber ? Kind.NUMBER : kind == Kind.MISSING || kind == Kind.NULL ? Kind.MISSING : Kind.OTHER;
     }
 
     /** {@link #LESS}, {@link #SAME}, {@link #GREATER} or {@link #UNLIKE}. UTF-8 sorts as the code points do. */

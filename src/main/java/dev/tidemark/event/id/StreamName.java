@@ -57,6 +57,11 @@ public record StreamName(String value) implements Comparable<StreamName> {
         return new StreamName(JOURNAL + value);
     }
 
+    /** The beginning of the journals' names for a beginning of streams' names. */
+    public static String journalPrefix(String prefix) {
+        return JOURNAL + prefix;
+    }
+
     public boolean isJournal() {
         return value.startsWith(JOURNAL);
     }

@@ -221,6 +221,11 @@ public final class ShardGroups implements Groups {
         return onLoop(stream, source -> all(source, StreamGroups::list));
     }
 
+    /** The same list for an overview of many streams. It doesn't wake the stream. */
+    public Future<List<GroupInfo>> glance(StreamName stream) {
+        return look(stream, StreamGroups::glance);
+    }
+
     /** The same list for metrics. It doesn't wake the stream, and doesn't wait for memory. */
     public Future<List<GroupInfo>> measure(StreamName stream) {
         return look(stream, groups -> groups.list(true));

@@ -99,6 +99,11 @@ final class StreamGroups {
         return listing(ledger.groups().size(), () -> list(false));
     }
 
+    /** The same list, which leaves an idle stream idle. */
+    Future<List<GroupInfo>> glance() {
+        return listing(ledger.groups().size(), () -> list(true));
+    }
+
     /** @param quiet true for metrics, which must not wake the stream */
     Future<List<GroupInfo>> list(boolean quiet) {
         Map<Position, Future<Views.Ahead>> reads = new HashMap<>();

@@ -105,7 +105,7 @@ public final class Front {
                 return true;
             }
         }
-        if (exchange.target.path().equals("/v1/streams") && exchange.onlyReads()) {
+        if (StreamList.isAt(exchange.target.path()) && exchange.onlyReads()) {
             return takesList(exchange);
         }
         StreamName stream = streamOrNull(exchange);
@@ -171,7 +171,7 @@ public final class Front {
         StreamList list = new StreamList(exchange, shards, nodes);
         if (lists >= LISTS_MAX) {
             throw Problem.unavailable(
-                    Problem.Stored.NO, "too many clients ask for the list of streams; try again in a moment");
+                    Problem.Stored.NO, "too many clients ask for the list of streams or groups; try again in a moment");
         }
         lists++;
         exchange.on(list.gather().onComplete(ended -> lists--), json -> exchange.answer(200, "application/json", json));

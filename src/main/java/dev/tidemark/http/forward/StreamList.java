@@ -4,25 +4,32 @@ import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.ListQuery;
 import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.group.AllGroups;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** A page of the list of streams, put together from the pages of all nodes. Names the shards that no node has answered for. */
+/** A page of the list of streams or of their groups, put together from the pages of all nodes. Names the shards that no node has answered for. */
 final class StreamList {
     /** Header in which a node names the shards of its page. */
     private static final String SHARDS = "tidemark-shards";
 
+    private static final String STREAMS = "/v1/streams";
+    private static final String GROUPS = "/v1/groups";
+
     private static final long ANSWER_MS = 2_000;
+
+    /** Time after which a {@link FlatListWalk} sends no more requests. */
+    private static final long WALK_NS = 1_000_000_000;
 
     /** Time in which all are asked again if a shard is missing, because it may be on its way to another node. */
     private static final long MOVE_NS = 1_000_000_000;
@@ -35,16 +42,23 @@ final class StreamList {
     private final int limit;
     private final long beganNs;
 
-    private record Page(List<String> shards, Buffer body) {}
+    /** Null for a list of groups. */
+    private final @Nullable ListQuery ofStreams;
 
     /** @throws Problem if every node would refuse the request */
     StreamList(Exchange exchange, ShardMap shards, NodeConnections nodes) {
         this.exchange = exchange;
         this.shards = shards;
         this.nodes = nodes;
-        limit = ListQuery.of(exchange.target.query()).limit();
+        String query = exchange.target.query();
+        ofStreams = exchange.target.path().equals(STREAMS) ? ListQuery.of(query) : null;
+        limit = ofStreams == null ? AllGroups.Query.of(query).limit() : ofStreams.limit();
         exchange.caller().mustBeKnown();
         beganNs = nodes.clock.monotonicNs();
+    }
+
+    static boolean isAt(String path) {
+        return path.equals(STREAMS) || path.equals(GROUPS);
     }
 
     /** Tells the node that asks which shards this node's page is about: those that were here both before and after it was made. */
@@ -59,7 +73,7 @@ final class StreamList {
     }
 
     Future<Buffer> gather() {
-        List<Future<Page>> asked = IntStream.range(0, shards.shards())
+        List<Future<NodePage>> asked = IntStream.range(0, shards.shards())
                 .mapToObj(shards::url)
                 .filter(Objects::nonNull)
                 .distinct()
@@ -72,20 +86,42 @@ final class StreamList {
                         .toList()));
     }
 
-    private Future<Page> ask(String url) {
-        return nodes.prepare(exchange, url, false)
-                .compose(question -> question.setMethod(HttpMethod.GET)
-                        .idleTimeout(ANSWER_MS)
-                        .send())
-                .expecting(answer -> answer.statusCode() == 200)
-                .compose(answer -> answer.body()
-                        .map(body -> new Page(List.of(answer.getHeader(SHARDS).split(",", -1)), body)))
+    /** The query is valid, so a node that refuses it is an older one. Such a node can't list groups, and its shards count as missing then. */
+    private Future<NodePage> ask(String url) {
+        return send(url, exchange.target.inAscii())
+                .compose(answer ->
+                        answer.statusCode() == 400 && ofStreams != null ? walk(url, ofStreams) : pageOf(answer))
                 .timeout(ANSWER_MS, TimeUnit.MILLISECONDS);
     }
 
-    private Future<Buffer> gathered(List<Page> pages) {
+    private Future<NodePage> walk(String url, ListQuery query) {
+        long fromNs = nodes.clock.monotonicNs();
+        return new FlatListWalk(
+                        query,
+                        uri -> send(url, uri).compose(StreamList::pageOf),
+                        () -> nodes.clock.monotonicNs() - fromNs < WALK_NS)
+                .page();
+    }
+
+    private Future<HttpClientResponse> send(String url, String uri) {
+        return nodes.prepare(exchange, url, false)
+                .compose(question -> question.setMethod(HttpMethod.GET)
+                        .setURI(uri)
+                        .idleTimeout(ANSWER_MS)
+                        .send());
+    }
+
+    private static Future<NodePage> pageOf(HttpClientResponse answer) {
+        return answer.statusCode() == 200
+                ? answer.body()
+                        .map(body ->
+                                new NodePage(List.of(answer.getHeader(SHARDS).split(",", -1)), body))
+                : Future.failedFuture("the node responded with status " + answer.statusCode());
+    }
+
+    private Future<Buffer> gathered(List<NodePage> pages) {
         List<Integer> missing = IntStream.range(0, shards.shards())
-                .filter(shard -> pages.stream().noneMatch(page -> page.shards.contains(Integer.toString(shard))))
+                .filter(shard -> pages.stream().noneMatch(page -> page.shards().contains(Integer.toString(shard))))
                 .boxed()
                 .toList();
         if (!missing.isEmpty() && nodes.clock.monotonicNs() - beganNs < MOVE_NS) {
@@ -98,22 +134,8 @@ final class StreamList {
                         () -> join(pages, missing).toBuffer().appendString("\n"));
     }
 
-    private JsonObject join(List<Page> pages, List<Integer> missing) {
-        NavigableMap<String, JsonObject> streams = new TreeMap<>();
-        boolean more = false;
-        for (Page page : pages) {
-            JsonObject json = page.body.toJsonObject();
-            json.getJsonArray("streams").stream()
-                    .map(JsonObject.class::cast)
-                    .forEach(stream -> streams.put(stream.getString("stream"), stream));
-            more |= json.getValue("next") != null;
-        }
-        while (streams.size() > limit) {
-            streams.pollLastEntry();
-            more = true;
-        }
-        JsonObject all = JsonObject.of("streams", new JsonArray(List.copyOf(streams.values())));
-        all.put("next", more ? streams.lastKey() : null);
+    private JsonObject join(List<NodePage> pages, List<Integer> missing) {
+        JsonObject all = NodePage.merge(pages, limit);
         return missing.isEmpty() ? all : all.put("complete", false).put("missing_shards", new JsonArray(missing));
     }
 }

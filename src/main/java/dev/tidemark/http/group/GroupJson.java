@@ -21,11 +21,16 @@ public final class GroupJson {
     private GroupJson() {}
 
     static JsonOut list(List<GroupInfo> groups) {
+        return openList(groups).ascii("}");
+    }
+
+    /** A list without its closing brace. */
+    static JsonOut openList(List<GroupInfo> groups) {
         JsonOut json = new JsonOut(64 + 512 * groups.size()).ascii("{\"groups\":[");
         for (int i = 0; i < groups.size(); i++) {
             summary(groups.get(i), json.ascii(i == 0 ? "{" : ",{")).ascii("}");
         }
-        return json.ascii("]}");
+        return json.ascii("]");
     }
 
     static JsonOut group(GroupInfo group) {

@@ -74,6 +74,7 @@ public final class ReadAnswer {
 
     private boolean filtered;
     private long searchedEvents;
+    private long incomparable;
     private long skippedBytes;
     private long lastLineNs;
 
@@ -163,6 +164,7 @@ public final class ReadAnswer {
         exchange.keeps(keptBytes(scan));
         bytes += pageBytes;
         skippedBytes += page.skipped().bytes();
+        incomparable += page.skipped().incomparable();
         searchedEvents += Slice.count(page.events()) + page.skipped().events();
         complete &= page.complete();
         hasFinish |= Finish.atEnd(page.events()) != null;
@@ -205,7 +207,7 @@ public final class ReadAnswer {
         } else if (control) {
             lastLineNs = exchange.nowNs();
             JsonOut heartbeat = new JsonOut(128).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + reached + "\"");
-            SearchJson.searched(searchedEvents, reached, heartbeat);
+            SearchJson.searched(searchedEvents, incomparable, reached, heartbeat);
             exchange.piece(form, heartbeat.ascii("}\n"), () -> pull(scan));
         } else {
             exchange.peer.close();
@@ -265,7 +267,7 @@ public final class ReadAnswer {
         out.finished(hasFinish
                 || (seam != null && reached != null && !request.descending() && seam.isFinishedAt(reached.position())));
         if (filtered) {
-            SearchJson.searched(searchedEvents, cursor, out);
+            SearchJson.searched(searchedEvents, incomparable, cursor, out);
         }
         if (hint != null) {
             out.ascii(",\"hint\":").string(hint);

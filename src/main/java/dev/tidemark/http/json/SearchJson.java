@@ -13,8 +13,11 @@ public final class SearchJson {
      *
      * @param reached the place up to which the search has looked; null for none
      */
-    static void searched(long events, @Nullable Cursor reached, JsonOut out) {
+    static void searched(long events, long incomparable, @Nullable Cursor reached, JsonOut out) {
         out.ascii(",\"searched\":{\"events\":").number(events);
+        if (incomparable > 0) {
+            out.ascii(",\"incomparable\":").number(incomparable);
+        }
         if (reached != null && reached.position().hasTime()) {
             out.ascii(",\"at\":").number(reached.position().ms());
         }
@@ -25,7 +28,7 @@ public final class SearchJson {
     public static void stop(FoundTail found, JsonOut out) {
         Cursor next = found.next();
         out.ascii(",\"next\":").ascii(next == null ? "null" : "\"" + next + "\"");
-        searched(found.searchedEvents(), next, out);
+        searched(found.searchedEvents(), found.incomparable(), next, out);
     }
 
     /** Writes all that a tail with a filter has more than others. */

@@ -8,6 +8,7 @@ import dev.tidemark.event.Seeds;
 import dev.tidemark.event.id.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class FilterPropertiesTest {
@@ -37,6 +38,62 @@ class FilterPropertiesTest {
         }
         System.out.println(FILTERS + " filters on " + PAYLOADS + " payloads each, of which " + matched + " match");
         assertTrue(matched > FILTERS && matched < FILTERS * (PAYLOADS - 1));
+    }
+
+    @Test
+    void textIsFoundInEverySpellingOfJson() {
+        for (int seed = 0; seed < FILTERS; seed++) {
+            Random random = Seeds.random(seed);
+            RandomFilters spellings = new RandomFilters(random);
+            String text = letters(random, random.nextInt(50) == 0 ? 3_000 : 20);
+            // Begins with a letter that no escape has.
+            String wanted = (random.nextBoolean() ? "k" : "Ⱥ") + letters(random, 3);
+            String string = spellings.quoted(text, '"');
+            String json = "{\"m\":" + (random.nextBoolean() ? string : spellings.quoted(string, '"')) + "}";
+            String arguments = (random.nextBoolean() ? "(@, " : "(@.m, ") + spellings.quoted(wanted, '\'') + ")";
+            boolean inAnyCase = IntStream.range(0, text.length())
+                    .anyMatch(at -> text.regionMatches(true, at, wanted, 0, wanted.length()));
+            assertEquals(text.contains(wanted), FilterTest.matches("has_text" + arguments, json), "seed " + seed);
+            assertEquals(inAnyCase, FilterTest.matches("has_text_any_case" + arguments, json), "seed " + seed);
+        }
+    }
+
+    private static String letters(Random random, int bound) {
+        // The cases of some letters differ in their number of bytes.
+        int[] all = "kK\u212aȺⱥöÖσςΣ𐐀𐐨/<'\n".codePoints().toArray();
+        int[] chosen = random.ints(random.nextInt(bound), 0, all.length)
+                .map(i -> all[i])
+                .toArray();
+        return new String(chosen, 0, chosen.length);
+    }
+
+    @Test
+    void anyBytesAreSearchedAroundTheirDamage() {
+        for (int seed = 0; seed < FILTERS; seed++) {
+            Random random = Seeds.random(seed);
+            byte[] word = "KÖLN".getBytes(StandardCharsets.UTF_8);
+            byte[] bytes = new byte[word.length + random.nextInt(40)];
+            random.nextBytes(bytes);
+            System.arraycopy(word, 0, bytes, random.nextInt(bytes.length - word.length + 1), word.length);
+            assertTrue(
+                    FilterTest.matches("has_text_any_case(@, 'köln') && !has_text(@, 'köln')", "image/png", bytes),
+                    "seed " + seed);
+        }
+    }
+
+    @Test
+    void valuesOfAnotherTypeAreCounted() {
+        for (int seed = 0; seed < FILTERS; seed++) {
+            RandomFilters random = new RandomFilters(Seeds.random(seed));
+            RandomFilters.Rule rule = random.clash();
+            Sieve sieve = new Sieve(Filter.parse(rule.text()));
+            for (int i = 0; i < PAYLOADS; i++) {
+                RandomFilters.Written payload = random.payload();
+                byte[] json = payload.text().getBytes(StandardCharsets.UTF_8);
+                boolean unused = sieve.passes(ContentType.JSON, json, 0, json.length);
+                assertEquals(rule.holds().test(payload) ? 1 : 0, sieve.takeIncomparable(), "seed " + seed);
+            }
+        }
     }
 
     @Test

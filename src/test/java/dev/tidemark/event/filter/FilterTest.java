@@ -36,7 +36,29 @@ class FilterTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '#', quoteCharacter = '`', textBlock = """
+            @.a == "503"           # {"a":503}           # 1
+            @.a == "503"           # {"a":200,"b":"503"} # 0
+            starts_with(@.a, "5")  # {"a":503}           # 1
+            contains(@.a, "x")     # {"a":["xy"]}        # 0
+            @.a == true            # {"a":false}         # 0
+            @.a == true            # {"a":"true"}        # 1
+            @.a == null            # {"a":1}             # 0
+            @.a < 0 || @.a > 9     # {"a":"1"}           # 1
+            @.a < 0 || @.b         # {"a":"1","b":1}     # 0
+            """)
+    void aSkippedEventWithAnotherTypeIsCounted(String filter, String json, int counted) {
+        Sieve sieve = new Sieve(Filter.parse(filter));
+        boolean unused = sieve.passes(ContentType.JSON, json.getBytes(StandardCharsets.UTF_8), 0, json.length());
+        assertEquals(counted, sieve.takeIncomparable());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '#', quoteCharacter = '`', textBlock = """
             @.done                            # {"done":false}                    # true
+            has_text(@.a, "x")                # {"a":"y","b":"x"}                 # false
+            has_text(@.a, "x")                # {"a":[{"b":"x"}]}                 # true
+            has_text(@.a, "")                 # {}                                # false
+            has_text(@, "C:dir")              # "C:\\\\dir"                         # false
             @.a != 1                          # {}                                # true
             @.a < 1 || @.a > 1 || @.a == 1    # {"a":"1"}                         # false
             @.a <= null                       # {"a":null}                        # true
@@ -103,6 +125,7 @@ class FilterTest {
             @.tags[*] == 1           # 8  # wildcards
             @..a                     # 3  # wildcards
             @.a == @.b               # 8  # two paths
+            has_text(@, 5)           # 13 # takes a path, a comma, and a string
             match(@.a, "x.*")        # 1  # the functions are
             !@.a == 1                # 2  # needs brackets
             "timeout"                # 1  # no condition

@@ -71,7 +71,7 @@ final class RandomFilters {
         return random.nextInt(3) > 0 ? NAMES.get(random.nextInt(2)) : any(NAMES);
     }
 
-    private String quoted(String text, char quote) {
+    String quoted(String text, char quote) {
         StringBuilder written = new StringBuilder().append(quote);
         text.codePoints().forEach(point -> {
             if (random.nextInt(5) == 0) {
@@ -201,7 +201,34 @@ final class RandomFilters {
         return random.nextInt(5) == 0 ? new Side("text(" + space() + "@" + space() + ")", Written::text) : path();
     }
 
+    /** A comparison of one path with a number. The rule holds for the payloads that the filter must count as incomparable. */
+    Rule clash() {
+        Side path = path();
+        boolean converts = random.nextBoolean();
+        String text =
+                (converts ? "number(" + path.text + ")" : path.text) + any(List.of("==", "<", ">=")) + any(NUMBERS);
+        return new Rule(text, payload -> {
+            Object value = path.value.apply(payload);
+            return !MISSING.equals(value)
+                    && !NULL.equals(value)
+                    && !((converts ? number(value) : value) instanceof BigDecimal);
+        });
+    }
+
+    /** A search for a letter that no escape has, so that the payload has it only if one of its strings or names does. */
+    private Rule hasText() {
+        String wanted = any(List.of("ä", "Ä"));
+        boolean anyCase = random.nextBoolean();
+        return new Rule(
+                (anyCase ? "has_text_any_case(" : "has_text(") + space() + "@," + space() + quoted(wanted, quote())
+                        + space() + ")",
+                payload -> (anyCase || wanted.equals("ä")) && payload.text.matches("(?s).*(ä|u00[eE]4).*"));
+    }
+
     private Rule search() {
+        if (random.nextInt(5) == 0) {
+            return hasText();
+        }
         Side side = searched();
         Written wanted = literal(quote());
         String arguments = "(" + space() + side.text + space() + "," + space() + wanted.text + space() + ")";

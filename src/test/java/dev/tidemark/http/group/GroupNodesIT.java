@@ -11,6 +11,7 @@ import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
+import dev.tidemark.support.client.Listed;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,6 +76,27 @@ class GroupNodesIT {
         assertEquals(201, created.status(), created::text);
         String owner = created.response().headers().firstValue("Tidemark-Owner").orElseThrow();
         return owner.equals(NODES.get(0).url()) ? 0 : 1;
+    }
+
+    @Test
+    @Order(1)
+    void listsAndSearchesCoverBothNodes() {
+        Api api = NODES.get(0).api();
+        int unused = ownerOfNew("tree/c", "{\"spread\":2}");
+        List<String> streams = List.of("tree/a/1", "tree/a/2", "tree/b", "tree/c");
+        for (String stream : streams) {
+            var unusedGroup = GroupCaller.filled(api, stream, 3, "");
+        }
+        assertEquals(
+                List.of("tree/a/", "tree/b", "tree/c"),
+                Listed.names(api::get, "/v1/streams?prefix=tree/&delimiter=/&limit=1"));
+        assertEquals(streams, Listed.names(api::get, "/v1/groups?prefix=tree/&limit=3"));
+        for (ServerProcess node : NODES) {
+            JsonObject page = node.api()
+                    .get("/v1/streams/tree%2Fc/events?" + Api.filter("@ < 'a'"))
+                    .json();
+            assertEquals(3, page.getJsonObject("searched").getInteger("incomparable"));
+        }
     }
 
     @Test
