@@ -1,15 +1,23 @@
-// The console of Tidemark: three screens. Each is a module that gives a template; this one draws it, at most once a frame.
+// The console of Tidemark: four screens. Each is a module that gives a template; this one draws it, at most once a frame.
 
 import { html, render } from '../lit-html/lit-html.js';
+import { GroupsScreen } from './allgroups.js';
 import { giveToken, wantsToken } from './api.js';
 import { health, watchHealth } from './health.js';
 import { link, place } from './place.js';
 import { ServerScreen } from './server.js';
 import { StreamScreen } from './stream.js';
 import { StreamsScreen } from './streams.js';
+import { troubleNotice, watchTrouble } from './trouble.js';
 
 /** The tide moves by itself, so the page is drawn again this often. */
 const TIDE_MS = 250;
+
+/** The screens beside those of streams, by their names in the address. */
+const SCREENS = new Map([
+  ['groups', { title: 'Groups', kind: GroupsScreen }],
+  ['server', { title: 'Server', kind: ServerScreen }],
+]);
 
 const root = document.getElementById('app');
 let screen = null;
@@ -39,14 +47,14 @@ function focus() {
 
 function open() {
   const now = place();
-  const kind = now.stream ? StreamScreen : now.screen === 'server' ? ServerScreen : StreamsScreen;
+  const kind = now.stream ? StreamScreen : (SCREENS.get(now.screen)?.kind ?? StreamsScreen);
   if (!(screen instanceof kind) || screen.name !== now.stream) {
     screen?.close();
     screen = new kind(draw, now);
     scrollTo(0, 0);
   }
   screen.go(now);
-  document.title = [now.stream ?? (now.screen === 'server' ? 'Server' : null), 'Tidemark'].filter(Boolean).join(' · ');
+  document.title = [now.stream ?? SCREENS.get(now.screen)?.title, 'Tidemark'].filter(Boolean).join(' · ');
   draw();
 }
 
@@ -57,9 +65,10 @@ function page() {
     <header class="top">
       <a class="brand" href="#"><img src="console/icon.svg" alt="" width="24" height="24">Tidemark</a>
       <nav aria-label="Screens">
-        ${current(now.screen !== 'server', 'Streams', '#')} ${current(now.screen === 'server', 'Server', link({ screen: 'server' }))}
+        ${current(!SCREENS.has(now.screen), 'Streams', '#')}
+        ${[...SCREENS].map(([name, { title }]) => current(now.screen === name, title, link({ screen: name })))}
       </nav>
-      ${health()}
+      ${health()} ${troubleNotice()}
     </header>
     <main>${screen.view()}</main>
     ${wantsToken() ? tokenDialog() : null}
@@ -87,5 +96,6 @@ document.getElementById('unstarted').remove();
 addEventListener('hashchange', open);
 addEventListener('token', draw);
 watchHealth(draw);
+watchTrouble(draw);
 setInterval(() => document.hidden || draw(), TIDE_MS);
 open();

@@ -7,7 +7,8 @@ export const FIELD_COLUMNS_MAX = 200;
 
 const FORMULA_STARTS = /^(?=\s*[=+\-@]|[\t\r])|(?<=[;\t\r\n])(?=[ "]*[=+\-@])/g;
 
-const NEGATIVE_NUMBER = /^-(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+/** Also with separators of thousands, or a decimal comma. */
+const SIGNED_NUMBER = /^ *[+-]\.?\d+([.,]\d+)*\.?(e[+-]?\d+)? *$/i;
 
 /** No field's column gets one of these names. */
 const OWN_COLUMNS = ['event_id', 'event_time', 'event_payload', 'missing_events'];
@@ -18,10 +19,13 @@ const OWN_COLUMNS = ['event_id', 'event_time', 'event_payload', 'missing_events'
  *
  * @param {string} text
  */
-export const textCell = text => `"${(NEGATIVE_NUMBER.test(text) ? text : text.replace(FORMULA_STARTS, "'")).replaceAll('"', '""')}"`;
+export const textCell = text => `"${(SIGNED_NUMBER.test(text) ? text : text.replace(FORMULA_STARTS, "'")).replaceAll('"', '""')}"`;
 
 /** @param {{kind: string, text: string}} value */
 const valueCell = ({ kind, text }) => (kind === 'number' || kind === 'word' ? text : textCell(kind === 'string' ? stringOf(text) : text));
+
+/** @param {{id: string, at?: number}} event */
+const firstCells = ({ id, at }) => [id, at === undefined ? '' : new Date(at).toISOString()];
 
 /** @typedef {{text: string, cells: number}} Row Lacks the cells of columns that were found later. */
 
@@ -37,8 +41,8 @@ export class Csv {
    * @param {boolean} isJson
    * @returns {Row}
    */
-  event({ id, at }, payload, isJson) {
-    const cells = [id, at === undefined ? '' : new Date(at).toISOString()];
+  event(event, payload, isJson) {
+    const cells = firstCells(event);
     const fields = fieldsOf(isJson ? payload : '');
     let isWhole = fields.size > 0;
     for (const [key, field] of fields) {
@@ -56,6 +60,19 @@ export class Csv {
     if (!isWhole) {
       cells[this.#column('event_payload')] = isJson && /^\s*[-\d]/.test(payload) ? payload.trim() : textCell(payload);
     }
+    return rowOf(cells);
+  }
+
+  /**
+   * The row of the event that finishes the stream. No event follows it, so its column takes no field's name.
+   *
+   * @param {{id: string, at?: number}} event
+   * @param {string} reason
+   * @returns {Row}
+   */
+  finish(event, reason) {
+    const cells = firstCells(event);
+    cells[this.#names.push(this.#freeName('stream_finished')) - 1] = textCell(reason);
     return rowOf(cells);
   }
 

@@ -44,7 +44,7 @@ export class Download {
       return;
     }
     const { search = '', after, before, from, last } = place();
-    const pages = new Pages(this.stream, filterOf(search), this.#wholeStream ? {} : { after, before, from, last });
+    const pages = new Pages(this.stream, filterOf(search, place()), this.#wholeStream ? {} : { after, before, from, last });
     const made = (this.#running = new Export(pages, format, this.draw));
     this.draw();
     try {
@@ -53,7 +53,8 @@ export class Download {
       if (!this.#closed) {
         save(file, name);
       }
-      this.#result = { text: `${name} has ${events(made.events)}. ${made.lack || 'Nothing is missing.'}`, isTrouble: made.lack !== '' };
+      const content = made.hasFinish ? `${events(made.events - 1)} and the stream’s finish` : events(made.events);
+      this.#result = { text: `${name} has ${content}. ${made.lack || 'Nothing is missing.'}`, isTrouble: made.lack !== '' };
     } catch (failure) {
       this.#result = { text: `Nothing was saved. ${/** @type {Error} */ (failure).message}`, isTrouble: true };
     }

@@ -2,7 +2,7 @@
 
 import { Csv } from './csv.js';
 import { count, events, missing } from './format.js';
-import { whole } from './message.js';
+import { endsWithFinish, whole } from './message.js';
 import { pace } from './pace.js';
 
 export const EVENTS_MAX = 100_000;
@@ -16,6 +16,8 @@ const PIECE_CHARACTERS = 256 << 10;
 export class Export {
   events = 0;
   gaps = 0;
+  /** True if one of the events is the stream's finish. */
+  hasFinish = false;
   /** Why the file ends before its range does; empty if it doesn't. */
   cut = '';
   #abort = new AbortController();
@@ -74,6 +76,7 @@ export class Export {
         const items = await pages.read(Math.min(wanted, EVENTS_MAX) - this.events, signal);
         const texts = items.filter(item => typeof item === 'string');
         read.push(items);
+        this.hasFinish ||= endsWithFinish(items);
         this.events += texts.length;
         this.gaps += items.length - texts.length;
         characters += texts.map(text => String(text).length).reduce((sum, length) => sum + length, 0);
@@ -112,7 +115,7 @@ export class Export {
     for (const item of items) {
       if (typeof item === 'string') {
         const event = whole(item);
-        rows.push(csv.event(event, event.payload, event.isJson));
+        rows.push(event.finish ? csv.finish(event, JSON.parse(event.payload).reason) : csv.event(event, event.payload, event.isJson));
       } else {
         rows.push(csv.note(missing(item)));
       }

@@ -2,25 +2,23 @@
 
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing, svg } from '../lit-html/lit-html.js';
-import { ask, json, streamPath } from './api.js';
+import { json, streamPath } from './api.js';
 import { count, duration, events, timeOf } from './format.js';
+import { DeadLetters } from './letters.js';
 import { changed } from './place.js';
 import { Poll } from './poll.js';
 import { axis } from './tide.js';
 
 /**
  * @typedef {{name: string, pending: number, idle_ms: number}} Consumer
- * @typedef {{group: string, settings: Record<string, unknown>, position: string | null, first_pending: string | null, behind: number | null,
+ * @typedef {{stream: string, group: string, settings: Record<string, unknown>, position: string | null, first_pending: string | null, behind: number | null,
  *     behind_ms: number | null, pending: number, dead: number, missed: number, consumer_count: number, trouble?: string}} Group
- * @typedef {{id: string, consumer: string, deliveries: number, reason: string}} Letter
  * @typedef {{now: number, at: (ageMs: number) => number, lines: string, ticks: any[][]}} Scale
  */
 
 const POLL_MS = 2_000;
-/** Rows of groups, consumers or dead letters that are shown. */
+/** Rows of groups or consumers that are shown. */
 const ROWS_MAX = 20;
-/** Bytes of a dead letter's payload that are shown. A click on its id opens the whole. */
-const PAYLOAD_BYTES = 300;
 /** @type {Record<string, string>} */
 const MEANINGS = { done: 'passed', held: 'has pending events', ahead: 'not given out yet' };
 
@@ -54,37 +52,27 @@ function lag({ behind, behind_ms: ms }) {
   return [behind === null ? '' : events(behind), ms === null ? '' : duration(ms)].filter(Boolean).join(', ') || 'unknown';
 }
 
-/**
- * The beginning of an event's payload as text, or the reason why there is none.
- *
- * @param {string} stream
- * @param {string} id
- * @returns {Promise<{text: string, lasts: boolean}>} `lasts` is false if another try may give more
- */
-async function payloadOf(stream, id) {
-  try {
-    const answer = await ask(streamPath(stream, `/events/${encodeURIComponent(id)}`));
-    const type = answer.headers.get('content-type') ?? '';
-    const bytes = new Uint8Array(await answer.arrayBuffer());
-    const text = /^text\/|[/+]json\b/.test(type)
-      ? new TextDecoder().decode(bytes.subarray(0, PAYLOAD_BYTES)) + (bytes.length > PAYLOAD_BYTES ? '…' : '')
-      : `(${count(bytes.length)} bytes of ${type})`;
-    return { text, lasts: true };
-  } catch (failure) {
-    const { message, status } = /** @type {{message: string, status?: number}} */ (failure);
-    return { text: `(${message})`, lasts: status === 404 || status === 410 };
-  }
+/** The heads of the columns of `figureCells`. */
+export const figureHeads = () => ['Behind', 'Consumers', 'Pending', 'Dead', 'Missed'].map(name => html`<th scope="col" class="number">${name}</th>`);
+
+/** @param {Group} group */
+export function figureCells(group) {
+  return html`<td class="number" data-label="Behind">${lag(group)}</td>
+    <td class="number" data-label="Consumers">${count(group.consumer_count)}</td>
+    <td class="number" data-label="Pending">${count(group.pending)}</td>
+    <td class="number ${group.dead > 0 ? 'trouble' : ''}" data-label="Dead">${count(group.dead)}</td>
+    <td class="number ${group.missed > 0 ? 'trouble' : ''}" data-label="Missed">${count(group.missed)}</td>`;
 }
 
 export class Groups {
   /** @type {Group[]} */
   #groups = [];
   #chosen = '';
-  /** @type {{name: string, consumers: Consumer[], letters: Letter[]} | null} */
+  /** @type {{name: string, consumers: Consumer[]} | null} */
   #opened = null;
-  /** @type {Map<string, {text: string, lasts: boolean}>} */
-  #payloads = new Map();
-  #refusal = '';
+  /** @type {DeadLetters | null} */
+  #letters = null;
+  #lettersAfter = '';
   #showsAll = false;
 
   /**
@@ -101,53 +89,37 @@ export class Groups {
     this.poll.close();
   }
 
-  /** @param {string} [name] the group that is opened */
-  choose(name = '') {
-    if (name !== this.#chosen) {
-      this.#chosen = name;
-      this.#refusal = '';
-      this.poll.now();
+  /**
+   * @param {string} [name] the group that is opened
+   * @param {string} [lettersAfter] the id after which its dead letters are shown
+   */
+  choose(name = '', lettersAfter = '') {
+    if (name === this.#chosen && lettersAfter === this.#lettersAfter) {
+      return;
     }
+    if (name !== this.#chosen) {
+      this.#letters = name ? new DeadLetters(this.stream, this.#path(name), this.draw, () => this.poll.now()) : null;
+    }
+    this.#chosen = name;
+    this.#lettersAfter = lettersAfter;
+    this.poll.now().then(() => {
+      this.draw();
+      requestAnimationFrame(() => document.querySelector('.groups .card')?.scrollIntoView({ block: 'start' }));
+    });
   }
 
-  /**
-   * @param {string} name
-   * @param {string} [below]
-   */
-  #path(name, below = '') {
-    return streamPath(this.stream, `/groups/${encodeURIComponent(name)}${below}`);
+  /** @param {string} name */
+  #path(name) {
+    return streamPath(this.stream, `/groups/${encodeURIComponent(name)}`);
   }
 
   async #load() {
     this.#groups = (await json(streamPath(this.stream, '/groups'))).groups;
     const name = this.#chosen;
-    if (!this.#groups.some(({ group }) => group === name)) {
-      return;
+    if (this.#groups.some(({ group }) => group === name)) {
+      const [{ consumers }] = await Promise.all([json(this.#path(name)), this.#letters?.load(this.#lettersAfter)]);
+      this.#opened = { name, consumers };
     }
-    const { consumers } = await json(this.#path(name));
-    /** @type {Letter[]} */
-    const letters = (await json(this.#path(name, `/pending?dead=true&limit=${ROWS_MAX}`))).events;
-    const payloads = new Map();
-    for (const { id } of letters) {
-      const known = this.#payloads.get(id);
-      payloads.set(id, known?.lasts ? known : await payloadOf(this.stream, id));
-    }
-    this.#payloads = payloads;
-    this.#opened = { name, consumers, letters };
-  }
-
-  /**
-   * @param {string} name
-   * @param {string[]} [ids] all dead letters if there is no list
-   */
-  async #retry(name, ids) {
-    try {
-      await ask(this.#path(name, '/retry'), { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ ids }) });
-      this.#refusal = '';
-    } catch (refused) {
-      this.#refusal = /** @type {Error} */ (refused).message;
-    }
-    this.poll.now();
   }
 
   /** @param {Scale} scale */
@@ -167,12 +139,12 @@ export class Groups {
     };
     return html`<section class="groups" aria-label="Consumer groups">
       ${trouble}
-      <table>
+      <table class="stacked">
         <thead>
           <tr>
             <th scope="col">Group</th>
             <th scope="col" class="place"><span class="unseen">Place in the stream</span>${axis(scale)}</th>
-            ${['Behind', 'Consumers', 'Pending', 'Dead', 'Missed'].map(name => html`<th scope="col" class="number">${name}</th>`)}
+            ${figureHeads()}
           </tr>
         </thead>
         <tbody>${shown.map(group => this.#row(group, scale))}</tbody>
@@ -190,14 +162,11 @@ export class Groups {
     const isChosen = group.group === this.#chosen;
     return html`<tr>
       <th scope="row">
-        <a href=${changed({ group: isChosen ? '' : group.group })} aria-expanded=${isChosen}>${group.group}</a>
+        <a href=${changed({ group: isChosen ? '' : group.group, letters: '' })} aria-expanded=${isChosen}>${group.group}</a>
         ${group.trouble ? html`<small class="trouble">${group.trouble}</small>` : nothing}
       </th>
       <td class="place">${place(group, scale)}</td>
-      <td class="number">${lag(group)}</td>
-      <td class="number">${count(group.consumer_count)}</td>
-      <td class="number">${count(group.pending)}</td>
-      ${[group.dead, group.missed].map(number => html`<td class=${number > 0 ? 'number trouble' : 'number'}>${count(number)}</td>`)}
+      ${figureCells(group)}
     </tr>`;
   }
 
@@ -208,43 +177,12 @@ export class Groups {
     return html`<div class="card" role="region" aria-label="Group">
       <header>
         <h2>${group.group}</h2>
-        <a class="close" href=${changed({ group: '' })} aria-label="Close">×</a>
+        <a class="close" href=${changed({ group: '', letters: '' })} aria-label="Close">×</a>
       </header>
       <p class="facts">${settings.map(([name, value]) => html`<span>${name} <b>${String(value)}</b></span>`)}</p>
-      ${opened ? html`${consumers(opened.consumers)} ${this.#letters(group, opened.letters)}` : nothing}
+      ${opened ? consumers(opened.consumers) : nothing}
+      ${this.#letters?.view(group.dead)}
     </div>`;
-  }
-
-  /**
-   * @param {Group} group
-   * @param {Letter[]} letters
-   */
-  #letters({ group: name, dead }, letters) {
-    if (letters.length === 0) {
-      return html`<p class="quiet">There are no dead letters.</p>`;
-    }
-    return html`<div class="row">
-        <p>${dead > letters.length ? `The oldest ${letters.length} of ${count(dead)} dead letters` : 'Dead letters'}</p>
-        <button class="retry-all" @click=${() => this.#retry(name)}>Retry all</button>
-      </div>
-      ${this.#refusal ? html`<p class="trouble" role="alert">${this.#refusal}</p>` : nothing}
-      <table class="letters">
-        <thead>
-          <tr>${['Event', 'Payload', 'Reason', 'Last consumer', 'Deliveries', ''].map(title => html`<th scope="col">${title}</th>`)}</tr>
-        </thead>
-        <tbody>
-          ${letters.map(
-            ({ id, reason, consumer, deliveries }) => html`<tr>
-              <th scope="row"><a href=${changed({ event: id, panel: '' })}><code>${id}</code></a></th>
-              <td class="payload"><code>${this.#payloads.get(id)?.text}</code></td>
-              <td>${reason}</td>
-              <td>${consumer}</td>
-              <td>${count(deliveries)}</td>
-              <td class="number"><button aria-label=${`Retry ${id}`} @click=${() => this.#retry(name, [id])}>Retry</button></td>
-            </tr>`,
-          )}
-        </tbody>
-      </table>`;
   }
 }
 

@@ -4,6 +4,7 @@ import { html } from '../lit-html/lit-html.js';
 import { ask } from './api.js';
 import { link } from './place.js';
 import { Poll } from './poll.js';
+import { groupsAreWell } from './trouble.js';
 
 const WORDS = { ok: 'All is well', warning: 'Please look', failing: 'Something fails', away: 'The server doesn’t answer' };
 
@@ -31,9 +32,9 @@ export function watchHealth(then) {
   );
 }
 
-/** The sentence in the page's head. It names the first check that isn't well. */
+/** The sentence in the page's head. It names the first check that isn't well, and says that all is well only if the groups are too. */
 export function health() {
-  if (!known) {
+  if (!known || (known.status === 'ok' && !groupsAreWell())) {
     return null;
   }
   const [name, check] = Object.entries(known.checks ?? {}).find(([, { status }]) => status === known.status && status !== 'ok') ?? [];

@@ -26,6 +26,16 @@ export function whole(text) {
 }
 
 /**
+ * True if the newest event of a page is the finish of its stream, which passes every filter.
+ *
+ * @param {import('./pages.js').Item[]} items oldest first
+ */
+export function endsWithFinish(items) {
+  const last = items.findLast(item => typeof item === 'string');
+  return last !== undefined && whole(last).finish === true;
+}
+
+/**
  * Text that isn't UTF-8 comes as base64. It is shown as text, with U+FFFD for each bad byte.
  *
  * @param {string} base64

@@ -4,6 +4,7 @@ import { ask, streamPath } from './api.js';
 import { rankOf } from './ids.js';
 import { endOf } from './json.js';
 import { pace } from './pace.js';
+import { forOlderNode } from './query.js';
 
 /** Most events in the list. */
 export const ROWS = 400;
@@ -23,6 +24,10 @@ export class Pages {
   complete = true;
   /** Events that a filter was applied to. */
   looked = 0;
+  /** Those of them that were left out with a value of another type. */
+  incomparable = 0;
+  /** True once a node has refused the filter because it has an older version. */
+  metOlderNode = false;
   /** @type {number | undefined} the time that a search has reached */
   at;
   /** @type {string | undefined} the stream's end, if the range begins there */
@@ -77,6 +82,7 @@ export class Pages {
     this.#next = next;
     this.ended = next === null;
     this.looked += searched?.events ?? 0;
+    this.incomparable += searched?.incomparable ?? 0;
     this.at = searched?.at ?? this.at;
     const items = [...events];
     for (const gap of gaps) {
@@ -99,6 +105,13 @@ export class Pages {
         signal.throwIfAborted();
         return page;
       } catch (failure) {
+        if (failure.message.includes('the functions are contains, starts_with')) {
+          this.metOlderNode = true;
+          if (forOlderNode(this.filter) !== this.filter) {
+            this.filter = forOlderNode(this.filter);
+            return this.#ask(route, query, signal);
+          }
+        }
         const mayPass = failure.problem?.retryable ?? (failure.status ?? 500) >= 500;
         if (signal.aborted || !mayPass || tries === RETRY_MS.length) {
           throw failure;

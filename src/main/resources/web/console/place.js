@@ -30,6 +30,6 @@ export function replace(address) {
 
 /** The address of another part of the present stream. The search, the look of the list and the opened group stay. */
 export function within(parts) {
-  const { stream, search, columns, group } = place();
-  return link({ stream, search, columns, group, ...parts });
+  const { stream, search, case: letterCase, columns, group, letters } = place();
+  return link({ stream, search, case: letterCase, columns, group, letters, ...parts });
 }

@@ -8,21 +8,34 @@ const LITERAL_MAX = 300;
  *
  * @param {string} search
  */
-export const isFilter = search => /^\s*([@!(]|(contains|starts_with|number|text)\()/.test(search);
+export const isFilter = search => /^\s*([@!(]|(contains|has_text|has_text_any_case|starts_with|number|text)\()/.test(search);
 
 /**
  * The filter for a search; empty for none. The payload's text must have each word and each "phrase in quotes". Other quotes are part of
  * their word, so that `"level":"error"` is searched as it stands.
  *
  * @param {string} search
+ * @param {{case?: string}} [place] words match in any case if its `case` is `any`
  */
-export function filterOf(search) {
+export function filterOf(search, place = {}) {
   if (isFilter(search)) {
     return search;
   }
+  const test = place.case === 'any' ? 'has_text_any_case' : 'has_text';
   return [...search.matchAll(/"([^"]+)"(?=\s|$)|\S+/g)]
-    .map(([word, phrase]) => anySpelling(phrase ?? word))
+    .map(([word, phrase]) => `${test}(@, ${JSON.stringify(phrase ?? word)})`)
     .join(' && ');
+}
+
+/**
+ * A filter for a node of the cluster that doesn't know `has_text` yet. It finds only the usual escapes.
+ *
+ * @param {string} filter
+ */
+export function forOlderNode(filter) {
+  // Strings are matched too, so that nothing inside them is replaced.
+  const parts = /has_text\(@, ("(?:[^"\\]|\\.)*")\)|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g;
+  return filter.replace(parts, (part, text) => (text ? anySpelling(JSON.parse(text)) : part));
 }
 
 /**
@@ -64,9 +77,10 @@ function stepOf(step) {
  *
  * @param {string} search
  * @param {string} condition
+ * @param {{case?: string}} [place]
  */
-export function narrowed(search, condition) {
-  const filter = filterOf(search).trim();
+export function narrowed(search, condition, place) {
+  const filter = filterOf(search, place).trim();
   if (filter === '') {
     return condition;
   }

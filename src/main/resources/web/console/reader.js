@@ -66,7 +66,7 @@ export class Reader {
   go(to) {
     this.box.show(to.search ?? '');
     if (key(to) !== this.#shown) {
-      this.#filter = filterOf(to.search ?? '');
+      this.#filter = filterOf(to.search ?? '', to);
       this.#search?.stop();
       this.#search = null;
       this.#begin(to);
@@ -112,6 +112,7 @@ export class Reader {
   /** Adds a part of the history to the list. */
   #show(messages) {
     const { pages } = this.#search;
+    this.#filter = pages.filter;
     this.#note(messages);
     if (pages.backwards) {
       this.rows.addOlder(messages, this.#mode === 'page');
@@ -346,4 +347,5 @@ const key = to =>
   ['search', ...PARTS]
     .filter(part => to[part])
     .map(part => `${part}=${to[part]}`)
+    .concat(to.search && place().case ? [place().case] : [])
     .join('&');

@@ -1,6 +1,7 @@
 // Reads pages until the list is full or the stream ends. It can be stopped and continued.
 
 import { count, dateTime, events } from './format.js';
+import { endsWithFinish } from './message.js';
 
 /** The list is full after so many characters: large events must not fill the browser's memory. */
 const CHARACTERS_MAX = 8 << 20;
@@ -14,6 +15,7 @@ export class Search {
   gaps = 0;
   /** @type {(Error & {problem?: {parameter?: string, position?: number}}) | null} */
   failure = null;
+  #hasFinish = false;
   #characters = 0;
   #abort = new AbortController();
 
@@ -57,9 +59,15 @@ export class Search {
         this.gaps++;
       }
     }
+    this.#hasFinish ||= endsWithFinish(items);
     this.take(items);
     const isFull = this.found >= this.wanted || (this.#characters > CHARACTERS_MAX && !this.pages.range.last);
     this.#become(this.pages.ended ? 'ended' : isFull ? 'full' : 'running');
+  }
+
+  /** The events that were found, without the stream's finish. */
+  get matches() {
+    return this.found - Number(this.#hasFinish);
   }
 
   /** True while further pages may be read. */
@@ -83,11 +91,11 @@ export class Search {
 
   /** Says how far the search has come, and what it may have missed. */
   get report() {
-    const { backwards, looked, at, complete } = this.pages;
+    const { backwards, looked, at, complete, incomparable, metOlderNode } = this.pages;
     const way = backwards ? 'back' : 'up';
     const end = `, ${way} to the stream’s ${backwards ? 'beginning' : 'end'}`;
     const reached = this.state === 'ended' && complete ? end : at === undefined ? '' : `, ${way} to ${dateTime(at)}`;
-    const matches = this.found === 0 ? 'no match' : this.found === 1 ? '1 match' : `${count(this.found)} matches`;
+    const matches = this.matches === 0 ? 'no match' : this.matches === 1 ? '1 match' : `${count(this.matches)} matches`;
     const result = `Looked at ${events(looked)}${reached}: ${matches}`;
     const sentence = {
       running: looked === 0 ? 'Searching.' : `Searching. ${result} so far.`,
@@ -97,6 +105,12 @@ export class Search {
       ended: `${result}.`,
     }[this.state];
     const gaps = this.gaps === 0 ? '' : ` ${this.gaps === 1 ? 'A gap' : `${count(this.gaps)} gaps`} couldn’t be searched.`;
-    return sentence + gaps + (complete ? '' : ' A part of the stream couldn’t be read.');
+    const remarks = [
+      !complete && 'A part of the stream couldn’t be read.',
+      incomparable > 0 && `The filter skipped ${events(incomparable)} with a value of another type.`,
+      metOlderNode && 'A node has an older version, so escaped text may be missed.',
+      this.#hasFinish && 'The last row is the stream’s finish.',
+    ];
+    return [sentence + gaps, ...remarks].filter(Boolean).join(' ');
   }
 }

@@ -23,8 +23,10 @@ function searchFor(search) {
  * @param {string} condition
  */
 export function narrow(condition) {
-  searchFor(narrowed(place().search ?? '', condition));
+  searchFor(narrowed(place().search ?? '', condition, place()));
 }
+
+const ignoresCase = () => place().case === 'any';
 
 export class SearchBox {
   /** Made by hand, so that drawing never overwrites what somebody types. */
@@ -65,6 +67,10 @@ export class SearchBox {
     }
   }
 
+  #switchCase() {
+    go(within({ search: this.input.value.trim(), from: place().from, case: ignoresCase() ? '' : 'any' }));
+  }
+
   /** @param {import('./search.js').Search | null} search */
   view(search) {
     const isWrong = search?.failure?.problem?.parameter === 'filter';
@@ -72,6 +78,8 @@ export class SearchBox {
     return html`
       <form class="search" role="search" @submit=${(/** @type {Event} */ event) => this.#submit(event)}>
         ${this.input}<button>Search</button>
+        <button type="button" class="case" aria-pressed=${ignoresCase() && !isFilter(this.input.value)}
+          ?disabled=${isFilter(this.input.value)} @click=${() => this.#switchCase()}>Ignore case</button>
       </form>
       <div id="searched">${!search?.pages.filter ? nothing : isWrong ? mistake(search) : this.#progress(search)}</div>
     `;
@@ -80,10 +88,10 @@ export class SearchBox {
   /** @param {import('./search.js').Search} search */
   #progress(search) {
     const runs = search.state === 'running';
-    const isFruitless = search.found === 0 && search.pages.looked > 0 && !runs;
+    const isFruitless = search.matches === 0 && search.pages.looked > 0 && !runs;
     const hint = isFilter(this.#shown)
       ? ' Upper and lower case differ, and so do 5 and "5".'
-      : ' Upper and lower case differ. Each word was searched as text; a filter begins with @, as in @.level == "error".';
+      : `${ignoresCase() ? '' : ' Upper and lower case differ.'} Each word was searched as text; a filter begins with @, as in @.level == "error".`;
     // The button stays when the search is over, so that it keeps the keyboard's focus.
     const [name, act] = runs ? ['Stop', () => search.stop()] : search.isOpen ? ['Continue', () => search.run()] : ['Again', this.again];
     return html`<div class="progress ${search.state}">
@@ -105,9 +113,12 @@ function mistake({ failure, pages }) {
   const at = (failure?.problem?.position ?? 1) - 1;
   const before = (at > AROUND ? '…' : '') + characters.slice(Math.max(0, at - AROUND), at).join('');
   const behind = characters.slice(at + 1, at + AROUND).join('') + (characters.length > at + AROUND ? '…' : '');
+  const advice = pages.metOlderNode
+    ? 'A node of this stream has an older version, which can’t ignore case.'
+    : 'To search for a text that begins like a filter, put it in quotes.';
   return html`<div class="mistake" role="alert">
     <code>${before}<mark>${characters[at] ?? ' '}</mark>${behind}</code>
     <p class="trouble">${failure?.message}</p>
-    <p>To search for a text that begins like a filter, put it in quotes.</p>
+    <p>${advice}</p>
   </div>`;
 }

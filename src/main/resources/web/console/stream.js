@@ -15,6 +15,7 @@ import { Rates } from './rates.js';
 import { Reader } from './reader.js';
 import { SettingsForm } from './settings.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
+import { trail } from './tree.js';
 
 const AUDIT_MS = 10e3;
 
@@ -48,9 +49,14 @@ export class StreamScreen {
   go(place) {
     this.place = place;
     this.reader.go(place);
-    this.groups.choose(place.group);
+    this.groups.choose(place.group, place.letters);
     if (this.#opened?.id !== place.event) {
       this.#opened = place.event ? new OpenEvent(this.name, place.event, this.draw) : null;
+      if (place.event && document.activeElement?.closest('.letters')) {
+        // A page of dead letters pushes the event out of the window.
+        this.draw();
+        requestAnimationFrame(() => document.querySelector('aside')?.scrollIntoView({ block: 'center' }));
+      }
     }
     this.reader.rows.choose(place.event);
   }
@@ -71,7 +77,7 @@ export class StreamScreen {
     const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished : this.poll.failure !== null;
     return html`
       <div class="head">
-        <h1><a href="#" class="up">Streams</a> <span aria-hidden="true">/</span> ${this.name}</h1>
+        <h1>${trail(this.name)}</h1>
         ${appendable ? html`<a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>` : nothing}
         <a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>
       </div>

@@ -1,12 +1,15 @@
-// The first screen: all streams on one time axis.
+// The first screen: the streams of a folder on one time axis.
 
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, streamPath, url } from './api.js';
 import { count, duration, events, rate } from './format.js';
+import { pager } from './pager.js';
 import { changed, go, link, replace } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
+import { folderRow, shortName, trail } from './tree.js';
+import { troubleMark } from './trouble.js';
 
 const PAGE = 100;
 
@@ -21,26 +24,28 @@ export class StreamsScreen {
     this.poll = null;
   }
 
-  go({ filter = '', from = '', create }) {
+  go({ filter = '', from = '', prefix = '', create }) {
     this.#creating = create !== undefined;
-    if (this.poll && filter === this.filter && from === this.from) {
+    if (this.poll && filter === this.filter && from === this.from && prefix === this.prefix) {
       return;
     }
-    Object.assign(this, { filter, from });
+    Object.assign(this, { filter, from, prefix });
     this.poll?.close();
-    this.poll = new Poll(1000, () => this.#load(filter, from), this.draw);
+    this.poll = new Poll(1000, () => this.#load(filter, from, prefix), this.draw);
   }
 
   close() {
     this.poll.close();
   }
 
-  async #load(filter, from) {
-    const query = new URLSearchParams({ seam: true, limit: PAGE, ...(filter && { contains: filter }), ...(from && { after: from }) });
+  /** A filter looks into all folders below. */
+  async #load(filter, from, prefix) {
+    const which = filter ? { contains: filter } : { delimiter: '/' };
+    const query = new URLSearchParams({ seam: true, limit: PAGE, ...which, ...(prefix && { prefix }), ...(from && { after: from }) });
     const page = await json(`v1/streams?${query}`);
-    if (filter === this.filter && from === this.from) {
+    if (filter === this.filter && from === this.from && prefix === this.prefix) {
       page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
-      this.#page = page;
+      this.#page = { prefixes: [], ...page, prefix };
     }
   }
 
@@ -48,7 +53,7 @@ export class StreamsScreen {
     const streams = this.#page?.streams ?? [];
     return html`
       <div class="head">
-        <h1>Streams</h1>
+        <h1>${this.prefix ? trail(this.prefix) : 'Streams'}</h1>
         <input
           type="search" class="filter" placeholder="Filter by name" aria-label="Filter by name" .value=${this.filter}
           @input=${event => replace(changed({ filter: event.target.value, from: '' }))}>
@@ -57,16 +62,17 @@ export class StreamsScreen {
       ${this.#creating ? this.#newStream() : nothing}
       ${this.poll.failure ? html`<p class="trouble" role="alert">${this.poll.failure.message}</p>` : nothing}
       ${this.#page?.missing_shards ? html`<p class="trouble" role="alert">Streams may be missing here: a part of the cluster has no node now.</p>` : nothing}
-      ${streams.length > 0 ? this.#table(streams) : this.#none()}
+      ${streams.length > 0 || this.#page?.prefixes.length > 0 ? this.#table(streams) : this.#none()}
+      ${pager('from', this.#page?.next, `Next ${PAGE}`)}
     `;
   }
 
   #table(streams) {
     const scale = scaleFor(streams, Date.now());
     return html`
-      ${legend()}
+      ${streams.length > 0 ? legend() : nothing}
       <table class="streams" role="table">
-        <thead role="rowgroup">
+        <thead role="rowgroup" ?hidden=${streams.length === 0}>
           <tr role="row">
             <th role="columnheader">Stream</th>
             <th role="columnheader" class="sea"><span class="unseen">Tide</span>${axis(scale)}</th>
@@ -75,9 +81,11 @@ export class StreamsScreen {
             <th role="columnheader" class="number" title="Age of the oldest event that isn’t archived yet">Fold lag</th>
           </tr>
         </thead>
-        <tbody role="rowgroup">${streams.map(stream => this.#row(stream, scale))}</tbody>
+        <tbody role="rowgroup">
+          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix))}
+          ${streams.map(stream => this.#row(stream, scale))}
+        </tbody>
       </table>
-      ${this.#page.next || this.from ? this.#pages() : nothing}
     `;
   }
 
@@ -85,7 +93,7 @@ export class StreamsScreen {
     const there = link({ stream: stream.stream });
     const pick = ms => go(link({ stream: stream.stream, from: Math.round(ms) }));
     return html`<tr role="row">
-      <th role="rowheader"><a href=${there} title=${stream.stream}>${stream.stream}</a>${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.finished ? html`<small>finished</small>` : nothing}</th>
+      <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${troubleMark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.finished ? html`<small>finished</small>` : nothing}</th>
       ${
         stream.unavailable
           ? html`<td role="cell" class="sea trouble" colspan="4">${stream.unavailable}</td>`
@@ -99,20 +107,15 @@ export class StreamsScreen {
     </tr>`;
   }
 
-  #pages() {
-    const next = this.#page.next;
-    return html`<nav class="pages" aria-label="Pages">
-      <a class="button" role="button" aria-disabled=${!this.from} href=${changed({ from: '' })}>First</a>
-      <a class="button" role="button" aria-disabled=${!next} href=${next ? changed({ from: next }) : changed({})}>Next ${PAGE}</a>
-    </nav>`;
-  }
-
   #none() {
-    if (!this.#page || this.#page.missing_shards) {
+    if (!this.#page || this.#page.missing_shards || this.#page.next) {
       return nothing;
     }
-    return this.filter || this.from
-      ? html`<p class="empty">No stream has “${this.filter}” in its name.</p>`
+    if (!this.filter && (this.prefix || this.from)) {
+      return html`<p class="empty">There is no stream here.</p>`;
+    }
+    return this.filter
+      ? html`<p class="empty">No stream ${this.prefix ? 'in this folder ' : ''}has “${this.filter}” in its name.</p>`
       : html`<p class="empty">There is no stream yet. The first event creates one:<br>
           <code>curl -d '{"hello":"tide"}' -H 'Content-Type: application/json' ${url(streamPath('greetings', '/events'))}</code></p>`;
   }
@@ -130,7 +133,7 @@ export class StreamsScreen {
       }
     };
     return html`<form class="card create" @submit=${submit}>
-      <label>Name <input name="name" required maxlength="200" autocomplete="off" data-focus></label>
+      <label>Name <input name="name" value=${this.prefix} required maxlength="200" autocomplete="off" data-focus></label>
       <button class="main">Create</button>
       <a class="button" role="button" href=${changed({ create: '' })}>Cancel</a>
       ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}

@@ -223,6 +223,10 @@ class ConsoleIT {
     @Test
     void nothingKeepsAnybodyFromUsingAnyScreen() throws Exception {
         append("seen", 0, 2);
+        append("filed/away", 0, 1);
+        GroupCaller failed = GroupCaller.filled(SERVER.api(), "failed", 1, "");
+        assertEquals(
+                1, failed.settle("reject", "w", failed.take("w", 1, "5s"), "").getInteger("count"));
         String id = SERVER.api()
                 .get("/v1/streams/seen/tail")
                 .json()
@@ -239,6 +243,12 @@ class ConsoleIT {
         Map<String, String> places = Map.of(
                 "#filter=seen",
                 "seen",
+                "#screen=groups",
+                "Missed",
+                "#stream=failed&group=" + failed.name(),
+                "Discard all",
+                "#prefix=filed/",
+                "away",
                 "#create=stream",
                 "Cancel",
                 "#screen=server",

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
+import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.browser.BrowserPage;
@@ -182,7 +183,7 @@ class ConsoleSearchIT {
         assertUsableByAll();
 
         page.click(".event .value:nth-of-type(8)");
-        awaitSearch("contains(text(@), \"disk\") && contains(text(@), \"is <b>\") && @['user\\'s id'] == " + BIG);
+        awaitSearch("has_text(@, \"disk\") && has_text(@, \"is <b>\") && @['user\\'s id'] == " + BIG);
         page.awaitText("back to the stream’s beginning: 1 match.");
     }
 
@@ -287,6 +288,28 @@ class ConsoleSearchIT {
         assertUsableByAll();
         search("FULL");
         page.awaitText("beginning: no match. Upper and lower case differ.");
+        page.click(".case");
+        awaitNumbers("77");
+        load(page.value("location.href").toString());
+        awaitNumbers("77");
+    }
+
+    @Test
+    void escapedTextIsFoundAndTheFinishIsNoMatch() throws IOException {
+        append("ended", "{\"n\":1,\"path\":\"\\/api\\u0026K\\u00F6ln\"}");
+        TidemarkClient.at(SERVER.url()).producer("ended").finish("done");
+        open("ended", "@.path < 0");
+        page.awaitText(
+                "no match. The filter skipped 1 event with a value of another type. The last row is the stream’s finish.");
+        search("/api&Köln");
+        page.awaitText(": 1 match.");
+        page.click(".save");
+        page.click("[value=csv]");
+        assertEquals(
+                List.of("\"n\",\"path\",\"stream_finished\"", "1,\"/api&Köln\",", ",,\"done\""),
+                downloaded("ended.csv").stream()
+                        .map(line -> line.split(",", 3)[2])
+                        .toList());
     }
 
     @Test

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The filters and the CSV that the console writes, for random texts. Its modules run in Node.js, and the server's code judges the filters. */
 @Timeout(120)
@@ -57,7 +59,7 @@ class ConsoleTextsIT {
                 import { Csv } from './csv.js';
                 import { idBefore, rankOf } from './ids.js';
                 import { endOf, fieldsOf, tokensOf } from './json.js';
-                import { conditionOf, filterOf, narrowed } from './query.js';
+                import { conditionOf, filterOf, forOlderNode, narrowed } from './query.js';
                 console.log(JSON.stringify(%s.map(%s)));
                 """.formatted(Json.encode(inputs), function));
         Process node = new ProcessBuilder(Program.NODE.path(), script.toString())
@@ -107,9 +109,10 @@ class ConsoleTextsIT {
         }
     }
 
-    @Test
-    void aWordIsAlsoFoundBehindTheEscapesOfJson() throws Exception {
-        String filter = map(List.of("C:\\café"), "filterOf").getString(0);
+    @ParameterizedTest
+    @ValueSource(strings = {"filterOf", "search => forOlderNode(filterOf(search))"})
+    void aWordIsAlsoFoundBehindTheEscapesOfJson(String function) throws Exception {
+        String filter = map(List.of("C:\\café"), function).getString(0);
         for (String payload : List.of("C:\\café", "\"C:\\\\café\"", "\"C:\\\\caf\\u00e9\"")) {
             assertTrue(matches(filter, payload), payload);
         }
@@ -130,7 +133,7 @@ class ConsoleTextsIT {
         assertEquals(filters, map(filters, "filterOf").getList());
         assertEquals(
                 Stream.of("@alice", "text", "\"a\":\"b\"", "\"open")
-                        .map(word -> "contains(text(@), " + Json.encode(word) + ")")
+                        .map(word -> "has_text(@, " + Json.encode(word) + ")")
                         .toList(),
                 map(List.of("\"@alice\"", "text", "\"a\":\"b\"", "\"open"), "filterOf")
                         .getList());
@@ -221,6 +224,19 @@ class ConsoleTextsIT {
     }
 
     @Test
+    void csvChangesNoNumberInAString() throws Exception {
+        List<String> numbers = List.of("+4.5", "-1,250.50", "-40,00", " -7", "-.5E-3");
+        List<String> events =
+                numbers.stream().map(n -> JsonObject.of("n", n).encode()).toList();
+        assertEquals(
+                numbers.stream().map(n -> "text " + n).toList(),
+                parse(csv(List.of(events)).getString(0)).stream()
+                        .skip(1)
+                        .map(row -> row.get(2))
+                        .toList());
+    }
+
+    @Test
     void csvKeepsNegativeNumbersAndGivesEachColumnItsOwnName() throws Exception {
         String event = "{\"event_id\":\"-1+1\",\"lon\":\"-122.4\",\"a.b\":1,\"a\":{\"b\":2},\"event_payload\":3}";
         assertEquals("""
@@ -274,7 +290,7 @@ class ConsoleTextsIT {
         boolean risky = Stream.of("=", "+", "-", "@").anyMatch(text.stripLeading()::startsWith)
                 || text.startsWith("\t")
                 || text.startsWith("\r");
-        return "text " + (risky && !text.matches("-\\d*(\\d\\.?|\\.\\d+)([eE][-+]?\\d+)?") ? "'" : "")
+        return "text " + (risky && !text.matches(" *[-+]\\.?(\\d[.,]?)*\\d\\.? *") ? "'" : "")
                 + text.replaceAll("([;\t\r\n])(?=[ \"]*[-=+@])", "$1'");
     }
 
