@@ -144,13 +144,17 @@ public final class StreamRecords {
         Collection<StreamRecord> records = new ConcurrentLinkedQueue<>();
         Collection<BadRecord> bad = new ConcurrentLinkedQueue<>();
         List<Path> names = entries(root);
-        // Read many small files at a time, because nearly all of the time is spent waiting for the disk.
-        ForkJoinPool readers = new ForkJoinPool(READERS);
-        try {
-            readers.invoke(ForkJoinTask.adapt(
-                    () -> names.parallelStream().forEach(name -> lookInto(name, tidy, records, bad))));
-        } finally {
-            readers.shutdown();
+        if (names.size() <= READERS) {
+            names.forEach(name -> lookInto(name, tidy, records, bad));
+        } else {
+            // Read many small files at a time, because nearly all of the time is spent waiting for the disk.
+            ForkJoinPool readers = new ForkJoinPool(READERS);
+            try {
+                readers.invoke(ForkJoinTask.adapt(
+                        () -> names.parallelStream().forEach(name -> lookInto(name, tidy, records, bad))));
+            } finally {
+                readers.shutdown();
+            }
         }
         List<StreamRecord> byAge = new ArrayList<>(records);
         byAge.sort(Comparator.comparingLong(StreamRecord::createdMs)

@@ -10,6 +10,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +31,10 @@ public final class IdReservation {
     static final long AHEAD_MS = 5_000;
     /** Distance at which H is moved ahead in the background. */
     static final long LOW_MS = 2_000;
+    /** Step of H while ids are ahead of the clock. Less than a start takes, so that restarts don't drive ids further ahead. */
+    private static final long STEP_MS = 50;
+    /** No id is further ahead of a right clock. That bounds the lost ids if H is lost too. */
+    static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
     /** Largest distance between H and a right clock, except after a large burst. Smaller steps of the clock are followed at once. */
     private static final long AHEAD_MS_MAX = 15_000;
 
@@ -50,6 +55,7 @@ public final class IdReservation {
     private final LastAcknowledged acknowledged;
     private final AtomicBoolean raising = new AtomicBoolean();
     private final AtomicLong usedMs = new AtomicLong();
+    private final Promise<Void> tried = Promise.promise();
     private volatile long highMs;
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
     private volatile long frontiersMs;
@@ -97,7 +103,16 @@ public final class IdReservation {
 
     /** A time above all ids that may have been given out until now, if {@code writtenMs} is known but may be too low. */
     public static long above(long writtenMs, long nowMs) {
-        return Math.max(believable(writtenMs, nowMs), nowMs) + AHEAD_MS;
+        long knownMs = believable(writtenMs, nowMs);
+        return Math.max(knownMs + stepMs(knownMs, nowMs), nowMs + LEAD_MS_MAX);
+    }
+
+    /** The step by which H moves on from a time. Ids that a wrong clock has put far ahead have no bound to keep. */
+    private static long stepMs(long fromMs, long nowMs) {
+        long leadMs = fromMs - nowMs;
+        return leadMs > LEAD_MS_MAX + LOW_MS
+                ? AHEAD_MS
+                : Math.max(STEP_MS, Math.min(AHEAD_MS, AHEAD_MS + LOW_MS - leadMs));
     }
 
     /** The predecessor's H, or about the present time if that H was far ahead and isn't needed. */
@@ -237,9 +252,14 @@ public final class IdReservation {
         ensure(0);
     }
 
+    /** Completes when the first attempt to write H has ended, on any thread. */
+    public Future<Void> tried() {
+        return tried.future();
+    }
+
     /** Moves H above {@code ms} early enough, so that appends needn't wait. */
     public void ensure(long ms) {
-        if (highMs - ms < LOW_MS) {
+        if (highMs - ms < LOW_MS && highMs - ms < stepMs(highMs, clock.wallMs()) / 2) {
             raise(ms);
         }
     }
@@ -267,12 +287,14 @@ public final class IdReservation {
         }
         // H also lies above earlier frontiers: after a kill, frontiers begin at H.
         frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
-        long target = Math.max(Math.max(ms, highMs), frontiersMs) + AHEAD_MS;
+        long fromMs = Math.max(Math.max(ms, highMs), frontiersMs);
+        long target = fromMs + stepMs(fromMs, clock.wallMs());
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
                 highMs = Math.max(highMs, target);
             }
             raising.set(false);
+            tried.tryComplete();
         });
     }
 

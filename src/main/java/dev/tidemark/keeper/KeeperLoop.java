@@ -4,6 +4,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,21 +96,31 @@ public final class KeeperLoop {
     /** Tries once to connect. {@code lost} runs when the connection is gone again. */
     Future<Void> connect(Runnable lost) {
         connecting = true;
-        return connector.connect(() -> lost(lost)).transform(connected -> {
-            connecting = false;
-            if (connected.succeeded()) {
-                connected(connected.result());
-                return Future.succeededFuture();
-            }
-            String reason = String.valueOf(connected.cause().getMessage());
-            if (!reason.equals(trouble)) {
-                LOG.warn("no connection to the live log, tried again until there is one: {}", reason);
-            }
-            trouble = reason;
-            connectAtNs = clock.monotonicNs() + backoffNs;
-            backoffNs = Math.min(BACKOFF_NS_MAX, backoffNs * 2);
-            return Future.failedFuture(connected.cause());
+        AtomicBoolean closed = new AtomicBoolean();
+        Future<StripeAppender> attempt = connector.connect(() -> {
+            closed.set(true);
+            lost(lost);
         });
+        // A connection may report its end before it gets here, and reports that only once.
+        return attempt.compose(made -> closed.get()
+                        ? Future.<StripeAppender>failedFuture(
+                                new LiveLogException(LiveLogException.Kind.NOT_SENT, trouble))
+                        : Future.succeededFuture(made))
+                .transform(connected -> {
+                    connecting = false;
+                    if (connected.succeeded()) {
+                        connected(connected.result());
+                        return Future.succeededFuture();
+                    }
+                    String reason = String.valueOf(connected.cause().getMessage());
+                    if (!reason.equals(trouble)) {
+                        LOG.warn("no connection to the live log, tried again until there is one: {}", reason);
+                    }
+                    trouble = reason;
+                    connectAtNs = clock.monotonicNs() + backoffNs;
+                    backoffNs = Math.min(BACKOFF_NS_MAX, backoffNs * 2);
+                    return Future.failedFuture(connected.cause());
+                });
     }
 
     private void connected(StripeAppender connection) {

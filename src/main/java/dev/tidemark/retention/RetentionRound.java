@@ -1,10 +1,12 @@
 package dev.tidemark.retention;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -134,9 +136,11 @@ final class RetentionRound {
             lookIn(stream, BACKOFF_LOOK_MS);
             return;
         }
-        boolean open = stream.snapshot(0).isOpen();
+        StreamSnapshot memory = stream.snapshot();
+        boolean open = memory.isOpen();
         // A closed stream has a time only because the live log has events of it that are due then.
-        boolean closedAndDue = timeHasCome && !open;
+        // An append opens only its own stripe, and the fold opens the others.
+        boolean closedAndDue = !open && (timeHasCome || memory.tail().isAfter(Position.ZERO));
         long leftMs = leftMs(stream, status);
         if (closedAndDue || leftMs <= 0 || beat.isDue(stream, status)) {
             asked.put(stream, clock.monotonicNs());

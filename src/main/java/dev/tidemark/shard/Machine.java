@@ -1,6 +1,8 @@
 package dev.tidemark.shard;
 
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.Limits;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
@@ -9,6 +11,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 
@@ -36,6 +39,11 @@ public interface Machine {
 
     /** The disk of the archives. */
     Disk disk();
+
+    /** The archives in a directory on that disk. They keep files open until their end, or that of the process. */
+    default Archive archive(Path root, Limits limits) {
+        return new Archive(root, limits, Archive.OPEN_MAX, disk(), clock()::wallMs);
+    }
 
     /** A live log that isn't open yet. */
     LiveLog liveLog(RedisSettings settings, PrefixOwner owner);

@@ -250,6 +250,7 @@ public final class Shard {
                 .compose(running -> work.every(
                         BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(disk::look)))
                 .compose(looked -> storage.firstLook())
+                .compose(looked -> ids.firstReservation())
                 .map(this);
     }
 
@@ -326,7 +327,10 @@ public final class Shard {
 
     private Future<Position> foldNow(StreamName name) {
         LiveStream stream = streams.find(name);
-        return stream == null ? Future.failedFuture(Problem.noStream(name)) : storage.foldNow(stream);
+        return stream == null
+                ? Future.failedFuture(Problem.noStream(name))
+                : storage.foldNow(stream)
+                        .recover(failure -> Future.failedFuture(stream.isDeleted() ? Problem.noStream(name) : failure));
     }
 
     /** The parts of a cluster's shard that answer requests, and an implementation of each of {@link #CALLS}. */

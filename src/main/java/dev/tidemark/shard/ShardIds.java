@@ -39,6 +39,9 @@ public final class ShardIds {
         IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
     }
 
+    /** Longest wait of a start for its first reservation. */
+    private static final long FIRST_MS_MAX = 1_000;
+
     private final Vertx vertx;
     private final Found found;
     private final Store store;
@@ -81,6 +84,11 @@ public final class ShardIds {
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown()),
                 found.live().liveLog().isAlone());
         ids.begin();
+    }
+
+    /** Waits for the first attempt to reserve ids. The next owner would take a stream that is older than any reservation for a sign of a loss. */
+    Future<?> firstReservation() {
+        return Future.any(CallerContext.of(vertx).here(ids.tried()), vertx.timer(FIRST_MS_MAX));
     }
 
     /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */

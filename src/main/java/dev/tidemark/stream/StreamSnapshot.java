@@ -146,10 +146,10 @@ public final class StreamSnapshot {
         return arrivesInOrder() ? stripes.get(0).positionOf(ordinal) : null;
     }
 
-    /** The newest {@code n} events in memory, or all if there are fewer, in rising order. */
+    /** The newest {@code n} events above the floor, or all if there are fewer, in rising order. */
     public List<Slice> newest(int n) {
         // With one stripe, the chunks hold only events that are final.
-        return stripes.size() == 1 ? stripes.get(0).newest(n) : before(end().next(), Position.ZERO, n, Long.MAX_VALUE);
+        return stripes.size() == 1 ? stripes.get(0).newest(n) : before(end().next(), floor.next(), n, Long.MAX_VALUE);
     }
 
     /**

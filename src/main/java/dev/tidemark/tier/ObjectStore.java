@@ -92,4 +92,9 @@ public interface ObjectStore {
 
     /** Does the local work before a first request, which takes seconds on a busy machine. That request reports any failure. */
     default void prepare() {}
+
+    /** True if several threads may send requests at the same time. */
+    default boolean isConcurrent() {
+        return true;
+    }
 }

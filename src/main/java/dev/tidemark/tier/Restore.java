@@ -54,6 +54,8 @@ public final class Restore {
     public static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
+    /** The newest record of each incarnation in the last listing. */
+    private List<ObjectStore.Stored> newestRecords = List.of();
 
     private final Consumer<Restored> report;
     private final ProgressLog progress;
@@ -126,6 +128,36 @@ public final class Restore {
     /** The records of the streams that were written. */
     public List<StreamRecord> records() {
         return written.stream().map(Backed::record).toList();
+    }
+
+    /**
+     * The tombstones of the streams whose removal from the store hasn't ended. A stream was deleted too if the same owner, or a later one, has
+     * stored a newer stream under its name. Otherwise it would come back once the newer one is gone.
+     */
+    public List<StreamRecord> tombstones() {
+        Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
+        Map<StreamName, List<ObjectStore.Stored>> byName = newestRecords.stream()
+                .collect(Collectors.groupingBy(object -> known(object).id().name()));
+        return byName.values().stream()
+                .flatMap(same -> same.stream()
+                        .filter(one -> known(one).deleted() || same.stream().anyMatch(other -> replaces(other, one))))
+                .map(object -> known(object).tombstone())
+                .filter(record -> !kept.contains(record.id()))
+                .toList();
+    }
+
+    private boolean replaces(ObjectStore.Stored newer, ObjectStore.Stored older) {
+        StreamId stream = known(older).id();
+        // The shared queue of another data directory and the past of an adopted key aren't deleted by their successors.
+        return !stream.name().isShared()
+                && !stream.generation().isAdopted()
+                && !known(newer).deleted()
+                && known(newer).createdMs() > known(older).createdMs()
+                && StreamObjects.epochOfRecord(newer.name()) >= StreamObjects.epochOfRecord(older.name());
+    }
+
+    private StreamRecord known(ObjectStore.Stored record) {
+        return Objects.requireNonNull(stored.get(record));
     }
 
     /** The watermark of each stream that was written without damage. */
@@ -252,6 +284,7 @@ public final class Restore {
         };
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
             SideBySide.run(
+                    store,
                     streams,
                     stream -> stream.segments().newest(stream.needed()).bytes() > LARGE_BYTES,
                     stream -> {
@@ -281,7 +314,8 @@ public final class Restore {
     /** Opens the streams that were written, for the server that will use them. A later run releases those that it writes anew. */
     public void open(Archive archives) throws IOException {
         opened = archives;
-        SideBySide.run(written, stream -> archives.stream(stream.record()).prove(), end -> steps.incrementAndGet());
+        SideBySide.run(
+                store, written, stream -> archives.stream(stream.record()).prove(), end -> steps.incrementAndGet());
     }
 
     private void forgetAllBut(Set<Backed> present) {
@@ -347,10 +381,11 @@ public final class Restore {
                 .filter(object -> !stored.containsKey(object))
                 .toList();
         AtomicInteger read = new AtomicInteger();
-        SideBySide.run(unread, this::record, record -> {
+        SideBySide.run(store, unread, this::record, record -> {
             int count = read.incrementAndGet();
             moved(() -> "the settings of " + count + " of " + unread.size() + " streams are read");
         });
+        newestRecords = List.copyOf(records.values());
         Map<StreamName, Backed> newest = new TreeMap<>();
         for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
             StreamRecord record = present.apply(record(entry.getValue()));

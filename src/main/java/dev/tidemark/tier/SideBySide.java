@@ -28,17 +28,19 @@ public final class SideBySide {
     }
 
     /** The same as below, for small elements. */
-    public static <T, R> void run(Collection<T> elements, Work<T, R> work, Consumer<R> results) throws IOException {
-        run(elements, element -> false, work, results);
+    public static <T, R> void run(ObjectStore store, Collection<T> elements, Work<T, R> work, Consumer<R> results)
+            throws IOException {
+        run(store, elements, element -> false, work, results);
     }
 
     /**
      * Hands the results to {@code results}, in order and on the caller's thread. After a failure no more work begins. Nothing runs any more
      * when this returns or throws.
      */
-    public static <T, R> void run(Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)
+    public static <T, R> void run(
+            ObjectStore store, Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)
             throws IOException {
-        if (elements.size() <= 1) {
+        if (elements.size() <= 1 || !store.isConcurrent()) {
             for (T only : elements) {
                 results.accept(work.on(only));
             }

@@ -143,4 +143,10 @@ public record StreamObjects(String folder) {
                     : null;
         }
     }
+
+    /** The epoch of the owner that has stored a record. */
+    public static long epochOfRecord(String name) {
+        String file = name.substring(name.lastIndexOf('/') + 1);
+        return file.matches("\\d{10}-.*") ? Long.parseLong(file, 0, 10, 10) : 0;
+    }
 }

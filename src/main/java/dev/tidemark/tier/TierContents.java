@@ -89,6 +89,7 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
     public Map<StreamId, ArchiveCount> ends(ObjectStore store) throws IOException {
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         SideBySide.run(
+                store,
                 streams,
                 stream -> Map.entry(stream.record().id(), end(store, stream.newest())),
                 end -> ends.put(end.getKey(), end.getValue()));

@@ -63,10 +63,25 @@ class IdReservationTest {
         reservation.ensure(clock.wallMs());
         disk.complete();
         long high = reservation.highMs();
+        clock.advanceMs(high - IdReservation.LOW_MS - clock.wallMs());
         reservation.used(high - IdReservation.LOW_MS);
         assertEquals(1, written.size());
         reservation.used(high - IdReservation.LOW_MS + 1);
         assertEquals(2, written.size());
+    }
+
+    @Test
+    void quickRestartsKeepIdsBelowTheEndOfAFollowingLoss() {
+        long highMs = clock.wallMs();
+        for (int restart = 0; restart < 100; restart++) {
+            IdReservation next = reservation(highMs);
+            next.used(highMs);
+            disk.complete();
+            assertTrue(next.highMs() > highMs);
+            highMs = next.highMs();
+            assertTrue(highMs <= IdReservation.above(0, clock.wallMs()), "restart " + restart);
+            clock.advanceMs(100);
+        }
     }
 
     @Test

@@ -70,7 +70,12 @@ final class FileLease extends ReaderLease {
 
     @Override
     long count(int file) {
-        return isNewest(file) ? view().end().count : queue.heads().count(cycle(file), reader);
+        return isNewest(file) ? view().end().count : countOfCycle(cycle(file));
+    }
+
+    /** Number of excerpts in a file that takes no more. */
+    long countOfCycle(int cycle) {
+        return queue.heads().count(cycle, reader);
     }
 
     /** True if the oldest file is still there, so that none was pruned since. */

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
@@ -12,6 +13,7 @@ import dev.tidemark.archive.queue.RollFileReader;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
@@ -110,7 +112,10 @@ public final class Recovery {
             RollFileReader reader = queue.borrow();
             long indexed = reader.count(cycle);
             ArchiveTotals end = find(reader, cycle, indexed, marker);
-            boolean good = end.count >= indexed && stop == Found.NOTHING && reader.lastFromEnd(cycle) == end.count - 1;
+            boolean good = end.count >= indexed
+                    && stop == Found.NOTHING
+                    && reader.lastFromEnd(cycle) == end.count - 1
+                    && !headerIsAhead(file, reader, end);
             boolean onlyWaypoint = end.count == 1 && end.sinceWaypoint == 0;
             if (end.count == 0 || onlyWaypoint) {
                 reader.close();
@@ -125,6 +130,18 @@ public final class Recovery {
             return end;
         } finally {
             queue.release();
+        }
+    }
+
+    /** True if header or index name an excerpt that never reached the disk. The library would append after its place, and leave a hole. */
+    private static boolean headerIsAhead(Path file, RollFileReader reader, ArchiveTotals end) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            RollFileHeader header = new RollFileHeader(channel);
+            boolean placeIsAhead = header.lastPlace() >= end.end && !header.isPage(header.lastPlace());
+            // The end of a damaged excerpt isn't known.
+            return end.count > 0
+                    && (placeIsAhead || header.lastKnown() >= end.count)
+                    && reader.read(end.cycle, end.count - 1) == Found.EXCERPT;
         }
     }
 

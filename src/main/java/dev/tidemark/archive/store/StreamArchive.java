@@ -465,10 +465,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     private void publishForced() {
         ArchiveTotals end = writer.forced();
-        try (ReaderLease lease = files.lease()) {
+        try (FileLease lease = files.lease()) {
             MissingFiles missing = view.missing();
             if (missing.earliest().equals(Position.ZERO)) {
-                missing = missing.from(MissingFiles.firstEvent(lease.reader(), end.cycle, end.count));
+                missing = missing.from(firstEvent(lease, end));
             }
             publish(end, missing, EndMark.of(lease, end));
         }
@@ -478,6 +478,18 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                     .mended(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
             lostEnd = lostEnd.mended();
         }
+    }
+
+    /** A rebuild may have written several files before its first publication. */
+    private Position firstEvent(FileLease lease, ArchiveTotals end) {
+        for (int cycle : folder.cycles()) {
+            Position first = MissingFiles.firstEvent(
+                    lease.reader(), cycle, cycle == end.cycle ? end.count : lease.countOfCycle(cycle));
+            if (!first.equals(Position.ZERO) || cycle >= end.cycle) {
+                return first;
+            }
+        }
+        return Position.ZERO;
     }
 
     @Override

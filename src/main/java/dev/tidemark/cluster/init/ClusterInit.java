@@ -284,6 +284,7 @@ public final class ClusterInit {
                 .filter(object -> !wanted.containsKey(object.name()))
                 .toList();
         SideBySide.run(
+                target,
                 needless,
                 object -> {
                     target.delete(object.name());
@@ -291,7 +292,7 @@ public final class ClusterInit {
                 },
                 object -> removed += object.name().contains("/s/") ? 1 : 0);
         List<Map.Entry<String, Stored>> missing = missing(wanted, there);
-        SideBySide.run(missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
+        SideBySide.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
             if (bytes >= 0) {
                 boolean passes = (copiedBytes + bytes) / PROGRESS_BYTES > copiedBytes / PROGRESS_BYTES;
                 copied++;
@@ -339,6 +340,7 @@ public final class ClusterInit {
     private void claimShards(String claim, @Nullable StopMark mark, Map<StreamId, ArchiveCount> ends)
             throws IOException {
         SideBySide.run(
+                target,
                 IntStream.range(0, options.shards()).boxed().toList(),
                 shard -> {
                     Map<StreamId, ArchiveCount> own = new HashMap<>(ends);

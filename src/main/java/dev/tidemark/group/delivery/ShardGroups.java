@@ -194,7 +194,8 @@ public final class ShardGroups implements Groups {
         store.openJournal(source.id())
                 .compose(log -> JournalLoad.read(
                                 log, ports.loop(), 2 * ports.memory().quota(MemoryUse.CONSUMERS))
-                        .recover(failure -> Future.failedFuture(unloadable(stream, failure)))
+                        .recover(failure ->
+                                Future.failedFuture(source.exists() ? unloadable(stream, failure) : whyEnded(stream)))
                         .compose(found -> stopped || !source.exists() || !log.exists()
                                 ? Future.failedFuture(whyEnded(stream))
                                 : Future.succeededFuture(

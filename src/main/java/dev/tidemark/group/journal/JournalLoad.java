@@ -27,7 +27,7 @@ public final class JournalLoad {
 
     /**
      * @param end id of the journal's newest event
-     * @param snapshot null if the journal is empty
+     * @param snapshot null if the journal is empty, or has lost its beginning
      * @param records the snapshot's parts and all later changes, oldest first
      * @param bytesSince size of the later ones
      * @param lacking true if some records after the snapshot may be lost
@@ -100,11 +100,12 @@ public final class JournalLoad {
         damaged |= page.gaps().stream().anyMatch(gap -> gap.reason() != Gap.Reason.LOST);
         if (!page.end()) {
             loop.postInTurn(() -> next(scan));
-        } else if (damaged || !later.isEmpty()) {
+        } else if (damaged || (!later.isEmpty() && !lacking)) {
             found.fail(
                     new Problem(Problem.Kind.DAMAGED, "their journal is damaged, and none of its snapshots is whole"));
         } else {
-            found.complete(new Found(end, null, List.of(), 0, lacking));
+            // Redis may have lost the first snapshot. Groups that were created since then stay.
+            found.complete(new Found(end, null, List.copyOf(later), laterBytes, lacking));
         }
     }
 

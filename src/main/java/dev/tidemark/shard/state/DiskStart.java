@@ -45,8 +45,7 @@ final class DiskStart {
 
     /** Opens the archives, and notes in {@code steps} how they are closed. */
     static Archive archive(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
-        Archive archive = new Archive(
-                data.archive(), options.limits(), Archive.OPEN_MAX, machine.disk(), machine.clock()::wallMs);
+        Archive archive = machine.archive(data.archive(), options.limits());
         steps.undoBy(() -> machine.vertx().executeBlocking(Executors.callable(() -> {
             if (!archive.hasEnded()) {
                 archive.end();

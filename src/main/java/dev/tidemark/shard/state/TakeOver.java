@@ -332,6 +332,7 @@ public final class TakeOver {
             return TierStart.onWorker(vertx, () -> {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
+                Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
                 young = addRest(data, records);
                 mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;

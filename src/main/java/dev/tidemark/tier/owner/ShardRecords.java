@@ -30,8 +30,14 @@ public final class ShardRecords {
         return Collections.unmodifiableCollection(known.values());
     }
 
+    /** Adds a deletion that the tier shows. Redis may have lost its tombstone before the removal had ended. */
+    public void deleted(StreamRecord tombstone) {
+        known.putIfAbsent(tombstone.id(), tombstone);
+    }
+
     /** The present record of a stream that the tier has. */
     public StreamRecord present(StreamRecord inTier) {
+
         StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
             if (inTier.deleted() || inRedis.deleted()) {
                 return tombstone(inRedis);
@@ -49,6 +55,7 @@ public final class ShardRecords {
     public List<StreamRecord> rest(Predicate<StreamId> isRestored, ObjectStore store) throws IOException {
         List<StreamRecord> rest = new ArrayList<>();
         SideBySide.run(
+                store,
                 known.values().stream()
                         .filter(record -> !isRestored.test(record.id()))
                         .toList(),

@@ -92,7 +92,7 @@ final class TierDeletions {
                 wave.add(due.remove());
             }
             int laterBefore = later.size();
-            SideBySide.run(wave, this::attempt, this::ended);
+            SideBySide.run(store, wave, this::attempt, this::ended);
             if (later.size() - laterBefore == wave.size()) {
                 return false;
             }

@@ -456,4 +456,8 @@ class TierObjects {
             }
         }
     }
+
+    ObjectStore store() {
+        return store;
+    }
 }

@@ -302,7 +302,7 @@ public final class TierUpload {
     /** Takes a step for each stream, side by side. Returns the streams whose step has ended well. */
     private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
         List<StreamUpload> good = new ArrayList<>();
-        SideBySide.run(some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
+        SideBySide.run(objects.store(), some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
         return good;
     }
 
@@ -482,6 +482,7 @@ public final class TierUpload {
             copyQueue();
             objects.look.now();
             SideBySide.run(
+                    objects.store(),
                     fresh,
                     stream -> {
                         objects.bury(stream);

@@ -80,6 +80,7 @@ public final class Tombstones {
             }
         }
         SideBySide.run(
+                store,
                 untimed,
                 name -> {
                     add(StreamObjects.folderOf(name));

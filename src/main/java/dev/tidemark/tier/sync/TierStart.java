@@ -1,6 +1,7 @@
 package dev.tidemark.tier.sync;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.settings.StreamSettings;
@@ -83,6 +84,7 @@ public final class TierStart {
             data.mark(FormatMark.of(store));
             data.fillArchive(directory -> {
                 int streams = restore.run(directory, record -> neededMs(unlessSpread(record, "tier.url"), defaults));
+                restore.tombstones().forEach(new StreamRecords(directory)::create);
                 LOG.info(
                         "the data directory is new: {} streams are taken from {}{}",
                         streams,

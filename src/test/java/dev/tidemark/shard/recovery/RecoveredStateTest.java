@@ -70,7 +70,7 @@ class RecoveredStateTest {
             "doubted", new Claims(7, 7, true, false),
             "whole", new Claims(7, 8, true, true));
 
-    private static final Map<String, Long> TIMES = Map.of("0", 0L, "H", HIGH_MS, "ahead", NOW_MS + 5_000);
+    private static final Map<String, Long> TIMES = Map.of("0", 0L, "H", HIGH_MS, "ahead", NOW_MS + 8_000, "now", NOW_MS + 5_000);
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -99,7 +99,7 @@ class RecoveredStateTest {
             old version  | none     | empty   | syncs   | none    | H     | 0     | false | false |
             # An earlier loss is passed on, without a new doubt.
             had a loss   | exact    | last    | syncs   | none    | H     | H     | false | true  |
-            loss in 2090 | exact    | last    | syncs   | none    | H     | ahead | false | true  |
+            loss in 2090 | exact    | last    | syncs   | none    | H     | now   | false | true  |
             # The next owner of a shard.
             node killed  | none     | last    | syncs   | agrees  | H     | 0     | false | false |
             node killed  | none     | last    | same    | behind  | H     | 0     | false | false |
