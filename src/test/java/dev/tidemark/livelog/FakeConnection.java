@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +32,16 @@ final class FakeConnection {
         return context == null ? action : () -> context.runOnContext(none -> action.run());
     }
 
-    private static <T> Promise<T> promise() {
+    /** True if the caller may block for its reply. With a network there is only one thread, so that reply must come at once. */
+    private boolean mayBlock() {
+        return log.network != null
+                && Context.isOnWorkerThread()
+                && Vertx.currentContext().isEventLoopContext();
+    }
+
+    private <T> Promise<T> promise() {
         Context context = Vertx.currentContext();
-        return context == null ? Promise.promise() : ((ContextInternal) context).promise();
+        return context == null || mayBlock() ? Promise.promise() : ((ContextInternal) context).promise();
     }
 
     <T> Future<T> failed(LiveLogException.Kind kind, String why) {
@@ -54,9 +62,25 @@ final class FakeConnection {
             sent.bytesHeld = log.holdsBytes(command);
             sent.replyHeld = log.holdsReply(command);
             pending.add(sent);
+            if (log.network != null && !mayBlock()) {
+                delay(sent, log.network);
+            }
             pump();
             return sent.promise.future();
         }
+    }
+
+    private void delay(Pending<?> sent, Executor network) {
+        sent.bytesHeld = true;
+        sent.replyHeld = true;
+        network.execute(() -> {
+            sent.bytesHeld = false;
+            pump();
+            network.execute(() -> {
+                sent.replyHeld = false;
+                pump();
+            });
+        });
     }
 
     /** Executes and answers as far as nothing is held. */

@@ -14,8 +14,10 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,11 +59,17 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         COPIED_SEAM,
         CREATE_STREAM,
         REGISTERED,
-        DELETE_STREAM
+        DELETE_STREAM,
+        /** The commands of a {@link FakePrefix}. */
+        OTHER
     }
 
     /** All that Redis holds at one moment. */
-    public record Image(Map<StripeId, FakeKey> keys, Map<StreamName, String> seams, Map<StreamName, String> registry) {}
+    public record Image(
+            Map<StripeId, FakeKey> keys,
+            Map<StreamName, String> seams,
+            Map<StreamName, String> registry,
+            Map<String, String> texts) {}
 
     /** Tells which appends are packed: at first, none. */
     public final FakePacks packs = new FakePacks();
@@ -69,6 +77,14 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     private final Map<StripeId, FakeKey> keys = new TreeMap<>(FakeLiveLog::byText);
     private final Map<StreamName, String> seams = new TreeMap<>();
     private final Map<StreamName, String> registry = new TreeMap<>();
+    /** The claim, the reservation, tombstones and ends of a {@link FakePrefix}. */
+    final NavigableMap<String, String> texts = new TreeMap<>();
+    /** Number of Redis's restarts. */
+    int restarts;
+    /** Null if commands and replies take no time. */
+    @Nullable
+    Executor network;
+
     private final List<FakeConnection> connections = new ArrayList<>();
     private final List<Runnable> late = new ArrayList<>();
     private final Set<Command> heldReplies = EnumSet.noneOf(Command.class);
@@ -91,6 +107,11 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     // ---- faults
     // -------------------------------------------------------------------------------------------------------------
+
+    /** From now on, each command and each reply arrives when the executor runs its task. A connection keeps its order. */
+    public synchronized void delayBy(Executor delays) {
+        network = delays;
+    }
 
     /** From now on these commands (none named: all) are executed, but their replies wait for {@link #deliver}. */
     public synchronized void holdReplies(Command... commands) {
@@ -279,7 +300,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     public synchronized Image image() {
         Map<StripeId, FakeKey> copies = new TreeMap<>(FakeLiveLog::byText);
         keys.forEach((stripe, key) -> copies.put(stripe, key.copy()));
-        return new Image(copies, new TreeMap<>(seams), new TreeMap<>(registry));
+        return new Image(copies, new TreeMap<>(seams), new TreeMap<>(registry), new TreeMap<>(texts));
     }
 
     /** Redis restarts with what it held then: connections break. */
@@ -292,6 +313,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         seams.putAll(image.seams());
         registry.clear();
         registry.putAll(image.registry());
+        texts.clear();
+        texts.putAll(image.texts());
+        restarts++;
     }
 
     private static Collection<Command> chosen(Command... commands) {
@@ -347,6 +371,13 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     public synchronized Map<StreamName, String> registry() {
         return Map.copyOf(registry);
+    }
+
+    /** The commands since the last call, as in {@link #trace}. */
+    public synchronized List<String> takeTrace() {
+        List<String> taken = trace();
+        trace.clear();
+        return taken;
     }
 
     /** What was executed, one line a command, in order. */
@@ -450,6 +481,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
             for (int i = 0; i < stripes; i++) {
                 keys.remove(new StripeId(stream, i));
             }
+            dropEnd(stream);
             String generation = stream.generation().toString();
             seams.computeIfPresent(stream.name(), (name, seam) -> seam.endsWith(generation) ? null : seam);
             registry.computeIfPresent(stream.name(), (name, text) -> isOf(generation, text) ? null : text);
@@ -487,12 +519,18 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         });
     }
 
+    void dropEnd(StreamId stream) {
+        texts.computeIfPresent(
+                FakePrefix.END + stream.name().value(),
+                (name, text) -> isOf(stream.generation().toString(), text) ? null : text);
+    }
+
     private static boolean isOf(String generation, String description) {
         return description.contains(generation) || !description.contains("\"generation\"");
     }
 
     /** One command on a connection of its own, as from a pool. */
-    private synchronized <T> Future<T> once(Command command, String text, Supplier<@Nullable T> action) {
+    synchronized <T> Future<T> once(Command command, String text, Supplier<@Nullable T> action) {
         FakeConnection connection = new FakeConnection(this, () -> {});
         if (away) {
             return connection.failed(LiveLogException.Kind.NOT_SENT, "Redis is away");
@@ -549,8 +587,8 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         keys.computeIfAbsent(stripe, FakeKey::new);
     }
 
-    synchronized NewEntries entriesOf(StripeId stripe, List<Event> events, long sharedBefore) {
-        return packs.entries(stripe, events, sharedBefore);
+    synchronized NewEntries entriesOf(StripeId stripe, List<Event> events, long packedBefore) {
+        return packs.entries(stripe, events, packedBefore);
     }
 
     void append(StripeId stripe, NewEntries entries) {

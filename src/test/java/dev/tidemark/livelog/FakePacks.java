@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Decides which appends a {@link FakeLiveLog} packs, and stores them as Redis's scripts do. For tests on one thread. */
@@ -34,6 +35,7 @@ public final class FakePacks {
     /** The newest append of each stripe, packed or not. */
     private final Map<StripeId, NewEntries> last = new HashMap<>();
 
+    BooleanSupplier allowed = () -> true;
     private int eventsMin = Integer.MAX_VALUE;
     private int packBytes;
     private int stored;
@@ -63,10 +65,10 @@ public final class FakePacks {
         return stored;
     }
 
-    NewEntries entries(StripeId stripe, List<Event> events, long sharedBefore) {
-        NewEntries entries = events.size() < eventsMin
-                ? new NewEntries(events, List.of(), sharedBefore)
-                : NewEntries.packed(stripe.index(), events, sharedBefore, packBytes);
+    NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
+        NewEntries entries = events.size() < eventsMin || !allowed.getAsBoolean()
+                ? new NewEntries(events, List.of(), packedBefore)
+                : NewEntries.packed(stripe.index(), events, packedBefore, packBytes);
         last.put(stripe, entries);
         if (!entries.packs().isEmpty()) {
             newest.put(stripe, entries);

@@ -1,0 +1,360 @@
+package dev.tidemark.livelog;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.runtime.DurationHistogram;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** One owner's use of a {@link FakeLiveLog}, with the claim that shuts earlier owners out. Passes {@link PrefixContract}. One thread. */
+public final class FakePrefix implements LiveLog {
+    static final String END = "end:";
+    private static final String TOMBSTONE = "tombstone:";
+    private static final String CLAIM = "claim";
+    private static final String RESERVED = "reserved";
+    private static final String VOUCHER = "voucher";
+    private static final long MAXMEMORY = 1 << 20;
+
+    /** The settings and the state that Redis reports of itself. */
+    public static final class Reported {
+        public String fsync = "always";
+        public boolean isFull;
+    }
+
+    private final FakeLiveLog redis;
+    private final Reported reported;
+    private final long epoch;
+    private final Replicas replicas;
+    private final DurationHistogram commandTimes = new DurationHistogram();
+    private long othersClaim;
+    private boolean fenced;
+    private boolean closed;
+    private BooleanSupplier mayPack = () -> false;
+
+    /** @param epoch 0 for a single server */
+    public FakePrefix(FakeLiveLog redis, Reported reported, long epoch, Replicas replicas) {
+        this.redis = redis;
+        this.reported = reported;
+        this.epoch = epoch;
+        this.replicas = replicas;
+    }
+
+    // ---- the claim
+
+    @Override
+    public Future<RedisFacts> open(boolean takePrefix) {
+        return connectAhead().compose(connected -> {
+            othersClaim = Long.parseLong(redis.texts.getOrDefault(CLAIM, "0"));
+            if (epoch > 0 && othersClaim >= epoch) {
+                return Future.failedFuture(
+                        new LiveLogException(LiveLogException.Kind.REFUSED, "the prefix has a later owner"));
+            }
+            redis.texts.put(CLAIM, Long.toString(epoch));
+            redis.dropConnections();
+            redis.forgetLate();
+            return Future.succeededFuture(present());
+        });
+    }
+
+    /** Sends a command if the prefix is ours, or nobody's. */
+    private <T> Future<T> ifOurs(Supplier<Future<T>> command) {
+        if (closed) {
+            return Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_SENT, "the live log is closed"));
+        }
+        if (!fenced) {
+            long found = Long.parseLong(redis.texts.computeIfAbsent(CLAIM, none -> Long.toString(epoch)));
+            fenced = found != epoch;
+            othersClaim = fenced ? found : othersClaim;
+        }
+        return !fenced
+                ? command.get()
+                : connectAhead()
+                        .compose(connected -> Future.failedFuture(
+                                new LiveLogException(LiveLogException.Kind.NOT_NOW, "the shard was taken")));
+    }
+
+    private <T> Future<T> ask(String text, Supplier<T> command) {
+        return ifOurs(() -> redis.once(FakeLiveLog.Command.OTHER, text, command));
+    }
+
+    private Future<Void> run(String text, Runnable command) {
+        return ask(text, () -> {
+            command.run();
+            return null;
+        });
+    }
+
+    private RedisFacts present() {
+        return new RedisFacts(
+                "Redis",
+                "7.0.15",
+                "a".repeat(32) + HexFormat.of().toHexDigits(redis.restarts),
+                true,
+                reported.fsync,
+                "noeviction",
+                MAXMEMORY,
+                reported.isFull ? MAXMEMORY : 0,
+                false,
+                false,
+                List.of());
+    }
+
+    private Map<String, String> fields(String prefix) {
+        Map<String, String> fields = new TreeMap<>();
+        below(prefix).forEach((name, text) -> fields.put(name.substring(prefix.length()), text));
+        return fields;
+    }
+
+    private Map<String, String> below(String prefix) {
+        return redis.texts.subMap(prefix, prefix + Character.MAX_VALUE);
+    }
+
+    @Override
+    public Future<Void> close() {
+        closed = true;
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> connectAhead() {
+        return redis.once(FakeLiveLog.Command.CONNECT, "connect", () -> null);
+    }
+
+    @Override
+    public Future<Void> confirmClaim() {
+        return run("confirm", () -> {});
+    }
+
+    @Override
+    public long claimBefore() {
+        return othersClaim;
+    }
+
+    @Override
+    public boolean isAlone() {
+        return true;
+    }
+
+    @Override
+    public boolean isFenced() {
+        return fenced;
+    }
+
+    @Override
+    public boolean isTaken() {
+        return fenced;
+    }
+
+    @Override
+    public boolean isUndone() {
+        return fenced && othersClaim < epoch;
+    }
+
+    @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public Future<Void> forget() {
+        return run("forget", redis.texts::clear);
+    }
+
+    @Override
+    public Future<RedisFacts> facts() {
+        return ask("info", this::present);
+    }
+
+    @Override
+    public Future<RedisFacts> memory() {
+        return facts();
+    }
+
+    @Override
+    public Replicas replicas() {
+        return replicas;
+    }
+
+    @Override
+    public DurationHistogram commandTimes() {
+        return commandTimes;
+    }
+
+    // ---- streams
+
+    @Override
+    public void packWhen(BooleanSupplier allowed) {
+        mayPack = allowed;
+    }
+
+    @Override
+    public Future<StripeAppender> connect(Runnable onClosed) {
+        return ifOurs(() -> {
+            redis.packs.allowed = mayPack;
+            return redis.connect(onClosed);
+        });
+    }
+
+    @Override
+    public Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark) {
+        return create(stream, stripes, description)
+                .compose(created -> run("position " + stream, () -> {
+                    for (int i = 0; i < stripes && watermark.isAfter(Position.ZERO); i++) {
+                        redis.fence(new StripeId(stream, i), watermark);
+                    }
+                }));
+    }
+
+    @Override
+    public Future<LiveLogPage> range(StripeId stripe, Position after, Position through, int count) {
+        return ifOurs(() -> redis.range(stripe, after, through, count));
+    }
+
+    @Override
+    public Future<LiveLogPage> rangeReverse(StripeId stripe, Position before, Position from, int count) {
+        return ifOurs(() -> redis.rangeReverse(stripe, before, from, count));
+    }
+
+    @Override
+    public Future<LiveLogState> state(StripeId stripe) {
+        return ifOurs(() -> redis.state(stripe));
+    }
+
+    @Override
+    public Future<Long> trim(StripeId stripe, Position minId) {
+        return ifOurs(() -> redis.trim(stripe, minId));
+    }
+
+    @Override
+    public Future<Void> copySeam(StreamId stream, Position watermark) {
+        return ifOurs(() -> redis.copySeam(stream, watermark));
+    }
+
+    @Override
+    public Future<Position> copiedSeam(StreamId stream) {
+        return ifOurs(() -> redis.copiedSeam(stream));
+    }
+
+    @Override
+    public Future<Void> create(StreamId stream, int stripes, String description) {
+        return ifOurs(() -> redis.create(stream, stripes, description));
+    }
+
+    @Override
+    public Future<Void> delete(StreamId stream, int stripes) {
+        return ifOurs(() -> redis.delete(stream, stripes));
+    }
+
+    @Override
+    public Future<Void> wake(StreamId stream, String description, Position watermark) {
+        return ifOurs(() -> redis.wake(stream, description, watermark));
+    }
+
+    @Override
+    public Future<Void> rest(StreamId stream, Position watermark) {
+        return ifOurs(() -> redis.rest(stream, watermark));
+    }
+
+    @Override
+    public Future<Void> register(StreamId stream, String description) {
+        return run("register " + stream, () -> redis.register(stream, description));
+    }
+
+    @Override
+    public Future<Map<String, String>> registered() {
+        return ifOurs(redis::registered);
+    }
+
+    // ---- for the next owner
+
+    @Override
+    public Future<Void> bury(StreamId stream, String tombstone) {
+        return run("bury " + stream, () -> redis.texts.put(TOMBSTONE + stream.generation(), tombstone));
+    }
+
+    @Override
+    public Future<Collection<String>> tombstones() {
+        return ask("tombstones", () -> fields(TOMBSTONE).values());
+    }
+
+    @Override
+    public Future<Void> dropTombstone(StreamId stream) {
+        return run("dropTombstone " + stream, () -> redis.texts.remove(TOMBSTONE + stream.generation()));
+    }
+
+    @Override
+    public Future<Void> reserve(String text) {
+        return run("reserve", () -> redis.texts.put(RESERVED, text));
+    }
+
+    @Override
+    public Future<String> reserved() {
+        return ask("reserved", () -> redis.texts.getOrDefault(RESERVED, ""));
+    }
+
+    @Override
+    public StoredEnds ends() {
+        return new Ends();
+    }
+
+    private final class Ends implements StoredEnds {
+        private static String later(String stored, String written) {
+            String[] was = stored.split(" ", 3);
+            String[] next = written.split(" ", 3);
+            return was[0].equals(next[0]) && Long.parseLong(was[1]) > Long.parseLong(next[1]) ? stored : written;
+        }
+
+        @Override
+        public Future<Void> write(StreamName stream, String text) {
+            return run("end " + stream, () -> redis.texts.merge(END + stream.value(), text, Ends::later));
+        }
+
+        @Override
+        public Future<Void> drop(StreamId stream) {
+            return run("dropEnd " + stream, () -> redis.dropEnd(stream));
+        }
+
+        @Override
+        public Future<Map<String, String>> all() {
+            return ask("ends", () -> fields(END));
+        }
+
+        @Override
+        public Future<String> voucher() {
+            return ask("voucher", () -> redis.texts.getOrDefault(VOUCHER, ""));
+        }
+
+        @Override
+        public Future<Void> clear(String voucher) {
+            return run("clearEnds", () -> {
+                below(END).clear();
+                redis.texts.put(VOUCHER, voucher);
+            });
+        }
+
+        @Override
+        public Future<Void> replaceVoucher(String expected, String next) {
+            return run("voucher " + next, () -> redis.texts.replace(VOUCHER, expected, next));
+        }
+
+        @Override
+        public Future<String> history() {
+            return facts().map(RedisFacts::runId);
+        }
+
+        @Override
+        public Future<Map<String, String>> registered() {
+            return FakePrefix.this.registered();
+        }
+    }
+}

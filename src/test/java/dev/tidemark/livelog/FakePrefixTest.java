@@ -1,0 +1,10 @@
+package dev.tidemark.livelog;
+
+final class FakePrefixTest extends PrefixContract {
+    private final FakeLiveLog redis = new FakeLiveLog();
+
+    @Override
+    LiveLog owner(long epoch) {
+        return new FakePrefix(redis, new FakePrefix.Reported(), epoch, null);
+    }
+}

@@ -1,0 +1,196 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.simulation.machine.World;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** The things that clients know of one incarnation of a stream, and the promises about its events. */
+final class History {
+    /** An event that a client has sent. */
+    static final class Sent {
+        final long number;
+        final byte[] payload;
+        /** The events of its request. */
+        final List<Sent> batch;
+        /** Null until the event is acknowledged or read. */
+        Position id;
+
+        long knownMs;
+        boolean isRefused;
+        boolean mayBeLost;
+
+        Sent(long number, byte[] payload, List<Sent> batch) {
+            this.number = number;
+            this.payload = payload;
+            this.batch = batch;
+        }
+
+        boolean matches() {
+            return number % 3 == 0;
+        }
+    }
+
+    /** Selects the events that {@link Sent#matches}. */
+    static final String FILTER = "@.third == true";
+
+    final StreamKind kind;
+    final StreamId id;
+    final NavigableMap<Position, Sent> events = new TreeMap<>();
+    final Map<String, GroupHistory> groups = new TreeMap<>();
+    private final World world;
+    private final Map<Long, Sent> sent;
+
+    /** Events up to here outlive Redis. */
+    Position folded = Position.ZERO;
+    /** Events up to here outlive the disk too. */
+    Position copied = Position.ZERO;
+    /** A reader has got all events up to here in their final order. */
+    Position settled = Position.ZERO;
+
+    Position finish;
+
+    boolean isGone;
+    /** True if a deletion had no response, or the record may be lost. */
+    boolean mayBeGone;
+    /** True if the deletion may be lost. */
+    boolean mayReturn;
+
+    /** True if a fault allows a gap of lost events. */
+    boolean mayHaveGap;
+    /** True if an append has failed in this process. */
+    boolean hadRefusal;
+
+    /** The time of the last creation, change or deletion, and the part of them that the tier must have by now. */
+    long changedMs;
+
+    boolean isCreationCopied;
+    boolean isDeletionCopied;
+    /** The least value of {@code live_max_events}, which only rises. */
+    long setting;
+
+    long copiedSetting;
+
+    /** The stream's lifetimes began no earlier, by the owner's clock. */
+    long activeMs;
+
+    long writableMs;
+
+    /** @param sent all events of this name, by number */
+    History(World world, StreamKind kind, StreamId id, Map<Long, Sent> sent) {
+        this.world = world;
+        this.kind = kind;
+        this.id = id;
+        this.sent = sent;
+    }
+
+    /** Notes an event's id, from an acknowledgement or a read. */
+    void place(Sent event, Position at) {
+        Sent there = events.get(at);
+        if (event.equals(there)) {
+            return;
+        }
+        world.check(there == null, "%s gives the id %s twice", id, at);
+        world.check(!event.isRefused, "%s has the refused event %d", id, event.number);
+        world.check(event.id == null, "%s has event %d at %s and at %s", id, event.number, event.id, at);
+        world.check(at.isAfter(settled) || event.mayBeLost, "%s gets %s below its final position %s", id, at, settled);
+        world.check(finish == null || at.isBefore(finish) || mayHaveGap, "%s has %s after its finish", id, at);
+        event.id = at;
+        event.knownMs = world.time.elapsedMs();
+        events.put(at, event);
+    }
+
+    /** Checks that clients have sent these events. Gives their ids, without that of a finish. */
+    List<Position> see(List<Slice> slices) {
+        List<Position> ids = new ArrayList<>();
+        for (Slice slice : slices) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                Event event = slice.chunk().event(i);
+                Finish end = Finish.of(event);
+                if (end != null) {
+                    seeFinish(event.id(), end);
+                    continue;
+                }
+                String text = new String(event.payload(), StandardCharsets.UTF_8);
+                Sent known = sent.get(Long.parseLong(text, text.indexOf(':') + 1, text.indexOf(','), 10));
+                world.check(
+                        known != null && Arrays.equals(known.payload, event.payload()),
+                        "%s has an event that nobody sent: %s",
+                        id,
+                        text);
+                place(known, event.id());
+                ids.add(event.id());
+            }
+        }
+        return ids;
+    }
+
+    private void seeFinish(Position at, Finish end) {
+        if (!mayHaveGap) {
+            world.check(
+                    events.higherKey(at) == null && (finish == null || finish.equals(at)),
+                    "%s goes on after its finish",
+                    id);
+            world.check(
+                    !end.reason().equals(Finish.IDLE)
+                            || (kind == StreamKind.FINISHING
+                                    && at.ms() >= Math.max(activeMs, writableMs) + StreamKind.FINISHES_MS),
+                    "%s has finished early, at %s",
+                    id,
+                    at);
+        }
+        finish = at;
+    }
+
+    /** Checks that each gap has a cause. */
+    void seeGaps(List<Gap> gaps) {
+        for (Gap gap : gaps) {
+            world.count("gaps: " + gap.reason());
+            world.check(
+                    gap.reason() == Gap.Reason.LOST
+                            ? mayHaveGap
+                            : gap.reason() == Gap.Reason.EXPIRED && kind == StreamKind.AGING,
+                    "%s has a gap without a cause: %s",
+                    id,
+                    gap);
+        }
+    }
+
+    /**
+     * Checks that a reader may go without an event.
+     *
+     * @param atStart true if the reader asked for the earliest event, and has got none before this one
+     */
+    void miss(String reader, Position event, List<Gap> gaps, boolean atStart) {
+        world.check(
+                liesIn(gaps, event) || (atStart && mayBePruned(event)),
+                "%s of %s lacks %s outside the gaps %s",
+                reader,
+                id,
+                event,
+                gaps);
+        world.check(mayLack(event), "%s of %s lacks %s, which no fault has taken: %s", reader, id, event, gaps);
+    }
+
+    boolean mayLack(Position event) {
+        return events.get(event).mayBeLost || mayBePruned(event);
+    }
+
+    boolean mayBePruned(Position event) {
+        return kind == StreamKind.AGING && event.ms() + StreamKind.PRUNED_MS <= world.time.latestWallMs();
+    }
+
+    static boolean liesIn(List<Gap> gaps, Position event) {
+        return gaps.stream().anyMatch(gap -> event.isAfter(gap.from()) && !event.isAfter(gap.to()));
+    }
+}

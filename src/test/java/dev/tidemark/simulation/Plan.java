@@ -1,0 +1,122 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.simulation.machine.World;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The settings that a seed draws, and the faults that it may meet. Each seed leaves some things out, so that the others meet more often.
+ *
+ * @param smallMemory true if readers and keepers have little memory
+ * @param clockGoesBack true if the clock is also set back
+ */
+record Plan(
+        Kind kind,
+        Loss loss,
+        boolean defaultLags,
+        boolean young,
+        boolean smallMemory,
+        boolean clockGoesBack,
+        boolean losesPower,
+        Map<String, String> settings,
+        List<StreamKind> streams) {
+    enum Kind {
+        SERVER,
+        SERVER_WITH_TIER,
+        CLUSTER
+    }
+
+    /** The data that may be lost: all of Redis, its newest part, or the newest entry of the shared queue. */
+    enum Loss {
+        NOTHING,
+        EVERYTHING,
+        NEWEST,
+        QUEUE_END
+    }
+
+    static Plan draw(World world) {
+        Kind kind = world.oneOf(List.of(Kind.SERVER, Kind.SERVER_WITH_TIER, Kind.CLUSTER, Kind.CLUSTER));
+        Loss loss = world.oneOf(List.of(Loss.NOTHING, Loss.NOTHING, Loss.EVERYTHING, Loss.EVERYTHING, Loss.NEWEST));
+        loss = kind == Kind.SERVER && world.oneIn(4) ? Loss.QUEUE_END : loss;
+        boolean defaultLags = loss == Loss.QUEUE_END || world.oneIn(3);
+        boolean young = loss == Loss.QUEUE_END || !world.oneIn(4);
+        boolean smallMemory = world.oneIn(3);
+
+        Map<String, String> settings = new TreeMap<>();
+        settings.put("redis.pack", world.oneIn(2) ? "on" : "off");
+        settings.put("archive.young_bytes", young ? "1KiB" : "none");
+        settings.put("memory.max", smallMemory ? "1MiB" : "64MiB");
+        if (!defaultLags) {
+            settings.put("fold_max_lag", "1s");
+            settings.put("tier.max_lag", "6s");
+        }
+        if (!defaultLags || !world.oneIn(3)) {
+            settings.put("memory.idle_after", "1s");
+        }
+        // A Redis that is older than the tombstones brings deleted streams back.
+        if (!defaultLags && loss != Loss.NEWEST) {
+            settings.put("erase_within", "1m");
+        }
+        if (kind != Kind.SERVER) {
+            settings.put("tier.url", "file:///simulated");
+            settings.put("tier.local_max_age", world.oneIn(3) ? "1h" : "none");
+        }
+        if (kind == Kind.SERVER_WITH_TIER) {
+            settings.put("tier.required", Boolean.toString(world.oneIn(2)));
+        }
+        if (kind == Kind.CLUSTER) {
+            settings.put("cluster.shards", "1");
+        }
+
+        List<StreamKind> streams = new ArrayList<>(List.of(StreamKind.values()));
+        Collections.shuffle(streams, world.random);
+        // Only the clock bounds the lost ids if their reservation is lost too.
+        boolean clockGoesBack = world.oneIn(3) && (loss == Loss.NOTHING || kind == Kind.SERVER);
+        return new Plan(
+                kind,
+                loss,
+                defaultLags,
+                young,
+                smallMemory,
+                clockGoesBack,
+                kind != Kind.CLUSTER && world.oneIn(2),
+                settings,
+                streams.subList(0, 3 + world.random.nextInt(4)));
+    }
+
+    boolean inCluster() {
+        return kind == Kind.CLUSTER;
+    }
+
+    boolean hasTier() {
+        return kind != Kind.SERVER;
+    }
+
+    Configuration configuration(Path data) {
+        Map<String, String> all = new TreeMap<>(settings);
+        all.putAll(Map.of(
+                "data",
+                data.toString(),
+                "redis.url",
+                "redis://127.0.0.1:1",
+                "redis.replicas",
+                "0",
+                "keepers",
+                "2",
+                "streams.auto_create",
+                "false",
+                "limits.event_bytes",
+                "32KiB"));
+        Map<String, String> environment = new TreeMap<>();
+        all.forEach((key, value) ->
+                environment.put("TIDEMARK_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
+        return ConfigurationLoader.load(null, environment, Map.of(), Configuration.Start.NORMAL);
+    }
+}

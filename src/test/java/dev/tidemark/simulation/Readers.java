@@ -1,0 +1,179 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.backend.Backend;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.View;
+import dev.tidemark.search.Search;
+import dev.tidemark.search.SearchFigures;
+import dev.tidemark.simulation.machine.World;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/** The clients that read ranges and tails. A complete response has each event that was known before the request, or names its gap. */
+record Readers(World world, Site site) {
+    /** The pages of one read. */
+    private static final class Pages {
+        final List<Position> ids = new ArrayList<>();
+        final List<Gap> gaps = new ArrayList<>();
+        boolean complete = true;
+    }
+
+    /** Reads some range, in some way. */
+    void read(History stream) {
+        List<Position> known = List.copyOf(stream.events.keySet());
+        Position after = known.isEmpty() || world.oneIn(2) ? Position.ZERO : world.oneOf(known);
+        // A provisional event may lie above the frontier.
+        after = stream.kind.arrivesInOrder() ? after : Position.min(after, stream.settled);
+        var unused = read(stream, after, world.oneIn(4), world.oneIn(2) ? View.LIVE : View.SEALED, world.oneIn(4));
+    }
+
+    /** Gives true if the read was complete. */
+    Future<Boolean> read(History stream, Position after, boolean descending, View view, boolean filters) {
+        NavigableSet<Position> due =
+                new TreeSet<>(stream.events.tailMap(after, false).keySet());
+        due.removeIf(id -> filters && !stream.events.get(id).matches());
+        boolean fromStart = after.equals(Position.ZERO);
+        ReadRequest request = new ReadRequest(
+                fromStart ? null : new Cursor(stream.id.generation(), after).toString(),
+                null,
+                null,
+                null,
+                Long.MAX_VALUE,
+                descending,
+                view,
+                true);
+        String what = "read " + stream.id + " after " + after + " " + view + (descending ? " descending" : "")
+                + (filters ? " filtered" : "");
+        Pages got = new Pages();
+        return site.send(
+                        what,
+                        backend -> (filters
+                                        ? search(backend, stream).scan(request)
+                                        : backend.reads().scan(stream.kind.stream, request))
+                                .compose(scan -> pull(stream, scan, descending, got)))
+                .map(end -> {
+                    world.trace("< " + what + ": " + got.ids.size() + " " + got.gaps + " " + got.complete);
+                    if (got.complete) {
+                        boolean isFinal = view == View.SEALED || stream.kind.arrivesInOrder();
+                        NavigableSet<Position> seen = new TreeSet<>(got.ids);
+                        Position last = seen.isEmpty() ? after : seen.last();
+                        world.check(
+                                isFinal ? got.ids.equals(List.copyOf(seen)) : got.ids.size() == seen.size(),
+                                "%s repeats or reorders events: %s",
+                                what,
+                                got.ids);
+                        world.check(seen.floor(after) == null, "%s begins too early", what);
+                        world.check(
+                                !filters
+                                        || seen.stream()
+                                                .allMatch(id ->
+                                                        stream.events.get(id).matches()),
+                                "%s ignores its filter",
+                                what);
+                        for (Position id :
+                                view == View.LIVE || stream.kind.arrivesInOrder() ? due : due.headSet(last)) {
+                            if (!seen.contains(id)) {
+                                stream.miss("a read", id, got.gaps, fromStart && seen.floor(id) == null);
+                            }
+                        }
+                        if (isFinal && fromStart && !filters) {
+                            stream.settled = Position.max(stream.settled, last);
+                        }
+                        world.count(filters ? "filtered reads" : "reads");
+                    }
+                    return got.complete;
+                })
+                .onFailure(failure -> world.check(
+                        !(failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD),
+                        "%s doesn't know its own id",
+                        what));
+    }
+
+    private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {
+        return scan.next(1 + world.random.nextInt(20), 1 << 16).compose(page -> {
+            got.complete = page.complete() && page.cursor().generation().equals(stream.id.generation());
+            if (got.complete) {
+                got.ids.addAll(descending ? 0 : got.ids.size(), stream.see(page.events()));
+                got.gaps.addAll(page.gaps());
+                stream.seeGaps(page.gaps());
+            }
+            if (page.end() || !got.complete) {
+                return Future.succeededFuture();
+            }
+            return Vertx.currentContext()
+                    .owner()
+                    .timer(1 + world.random.nextInt(world.oneIn(8) ? 2_000 : 3))
+                    .compose(paused -> pull(stream, scan, descending, got));
+        });
+    }
+
+    private Search search(Backend backend, History stream) {
+        Context loop = Vertx.currentContext();
+        Search.Client client = new Search.Client() {
+            @Override
+            public void later(Runnable step) {
+                loop.runOnContext(there -> step.run());
+            }
+
+            @Override
+            public boolean isThere() {
+                return true;
+            }
+
+            @Override
+            public void skipped(long bytes) {
+                world.count("pages with skipped events");
+            }
+        };
+        return new Search(
+                backend.reads(),
+                stream.kind.stream,
+                Filter.parse(History.FILTER),
+                client,
+                new SearchFigures(),
+                site.owner.machine.memory().clients);
+    }
+
+    void tail(History stream) {
+        int wanted = 1 + world.random.nextInt(12);
+        List<Position> due = List.copyOf(stream.events.keySet());
+        site.send(
+                        "tail " + wanted + " of " + stream.id,
+                        backend -> backend.reads().tail(stream.kind.stream, wanted, View.LIVE, 1 << 20))
+                .onSuccess(tail -> {
+                    if (!tail.stream().equals(stream.id)) {
+                        return;
+                    }
+                    List<Position> ids = stream.see(tail.events());
+                    world.trace("< tail of " + stream.id + ": " + ids + " " + tail.complete());
+                    world.check(
+                            ids.equals(List.copyOf(new TreeSet<>(ids))) && ids.size() <= wanted,
+                            "the tail of %s is %s",
+                            stream.id,
+                            ids);
+                    Position from = Slice.count(tail.events()) < wanted
+                            ? Position.ZERO
+                            : tail.events().get(0).first();
+                    for (Position id : due) {
+                        world.check(
+                                !tail.complete() || id.isBefore(from) || ids.contains(id) || stream.mayBePruned(id),
+                                "the complete tail of %s lacks %s",
+                                stream.id,
+                                id);
+                    }
+                    world.count("tails");
+                });
+    }
+}

@@ -1,0 +1,266 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.View;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.simulation.machine.World;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Runs the real shard on real files and a {@link SimulatedMachine}. A seed draws a {@link Plan}, the clients' requests, the {@link Faults} and
+ * the order of all tasks. The {@link Model} checks each response. In the end all faults heal, everything is read, and everything is deleted.
+ *
+ * <p>One thread shows no data races, and the fake Redis runs no Lua. There are no ports, and no spread or adopted streams.
+ */
+final class ShardSimulation {
+    private static final int STEPS = 110;
+    /** Time in which a calm shard ends lifetimes, and finishes deletions. */
+    private static final long REST_MS = 25_000;
+
+    private final World world;
+    private final Plan plan;
+    private final Site site;
+    private final Model model;
+    private final Faults faults;
+    private final Writers writers;
+    private final Readers readers;
+    private final Consumers consumers;
+    private final Map<StreamId, Follower> followers = new HashMap<>();
+
+    ShardSimulation(World world, Path work) {
+        this.world = world;
+        plan = Plan.draw(world);
+        site = new Site(world, plan, work);
+        model = new Model(world, plan, site);
+        faults = new Faults(world, plan, site, model);
+        writers = new Writers(world, site, model);
+        readers = new Readers(world, site);
+        consumers = new Consumers(world, site, model);
+    }
+
+    /** @throws AssertionError if the shard breaks a promise */
+    void run() throws IOException {
+        world.trace(plan.toString());
+        world.trace(world.redis.packs.choose(world.random));
+        world.count(plan.defaultLags() ? "default lags" : "short lags");
+        try {
+            site.start();
+            for (int i = 0; i < STEPS; i++) {
+                step();
+                pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
+            }
+            faults.crash();
+            readEverything();
+            deleteEverything();
+        } finally {
+            site.close();
+        }
+    }
+
+    private void pause(long ms) throws IOException {
+        site.run(ms);
+        for (int tries = 0; !model.withoutFolders().isEmpty(); tries++) {
+            StreamName name = model.withoutFolders().get(0).name();
+            world.check(tries < 100, "%s can't be given up", name);
+            world.note("an older Redis names a deleted stream");
+            site.trouble(0);
+            var unused = site.call(
+                    "give up " + name,
+                    backend -> name.isJournal()
+                            ? backend.groups().deleteAll(name.owner())
+                            : backend.ingest().delete(name).<Void>mapEmpty());
+            site.run(500);
+        }
+        plan.streams().forEach(model::look);
+
+        model.age();
+        List<ArchiveTroubles.Trouble> damage =
+                site.owner.shard().figures().archive().troubles().all();
+        world.check(
+                damage.isEmpty() || plan.loss() == Plan.Loss.QUEUE_END,
+                "an archive is damaged: %s",
+                damage.stream().map(ArchiveTroubles.Trouble::stream).toList());
+        if (site.owner.shard().figures().idleStreams().getAsInt() > 0) {
+            world.count("steps with idle streams");
+        }
+    }
+
+    private void step() throws IOException {
+        int dice = world.random.nextInt(100);
+        if (dice < 76) {
+            request(world.oneOf(plan.streams()));
+        } else if (dice < 88) {
+            pause(world.random.nextInt(
+                    !world.oneIn(10) ? 5_000 : plan.defaultLags() && world.oneIn(4) ? 450_000 : 40_000));
+        } else if (dice < 90) {
+            faults.saveRedis();
+        } else if (dice < 96) {
+            faults.disturb();
+        } else {
+            do {
+                faults.replaceOwner(this::burst);
+                checkInterim();
+            } while (world.oneIn(5) && site.isServed());
+        }
+    }
+
+    private void request(StreamKind kind) throws IOException {
+        History stream = model.look(kind);
+        int dice = world.random.nextInt(100);
+        if (stream == null) {
+            awaitOrCrash(writers.create(kind));
+        } else if (dice < 4 || (stream.finish != null && dice < 25)) {
+            awaitOrCrash(writers.delete(stream));
+        } else if (dice < 9) {
+            awaitOrCrash(writers.change(stream));
+        } else if (kind == StreamKind.QUIET && !world.oneIn(3)) {
+            pause(1_000);
+        } else if (dice < 55) {
+            writers.append(stream);
+        } else if (dice < 58) {
+            var unused = writers.fold(stream);
+        } else if (dice < 68) {
+            readers.read(stream);
+        } else if (dice < 73) {
+            readers.tail(stream);
+        } else if (dice < 78) {
+            follower(stream).follow(1 + world.random.nextInt(6_000));
+        } else {
+            var unused = consumers.use(stream);
+        }
+    }
+
+    private Follower follower(History stream) {
+        return followers.computeIfAbsent(stream.id, none -> new Follower(world, site, stream));
+    }
+
+    private List<History> streams() {
+        return model.all().stream().filter(stream -> !stream.isGone).toList();
+    }
+
+    private void burst() {
+        streams().forEach(writers::append);
+        world.time.run(world.random.nextInt(10));
+    }
+
+    private void awaitOrCrash(Future<?> response) throws IOException {
+        if (world.oneIn(7)) {
+            world.time.run(world.random.nextInt(world.oneIn(2) ? 15 : 300));
+            faults.crash();
+            checkInterim();
+        } else {
+            site.owner.await("a change of a stream", response);
+        }
+    }
+
+    /** An interim owner needs no tier for groups and appends. */
+    private void checkInterim() {
+        if (site.isInterim() && faults.isRedisWell() && !model.hasLostData()) {
+            streams().forEach(consumers::list);
+            burst();
+        }
+    }
+
+    // ---- the end
+
+    /** Waits until the shard has been calm for a while. */
+    private void rest() throws IOException {
+        long endMs = world.time.elapsedMs() + 600_000;
+        long sinceMs = world.time.elapsedMs()
+                + Math.max(
+                        0,
+                        Math.max(
+                                        world.time.latestWallMs(),
+                                        site.owner.shard().figures().ids().startMs())
+                                - world.time.wallMs());
+        while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + REST_MS) {
+            world.check(world.time.elapsedMs() < endMs, "the shard never gets its archives");
+            pause(1_000);
+        }
+        site.awaitResponses();
+    }
+
+    private void readEverything() throws IOException {
+        rest();
+        for (History stream : streams()) {
+            world.check(stream.kind != StreamKind.EXPIRING, "%s doesn't expire", stream.id);
+            readWhole(stream);
+            world.check(stream.kind != StreamKind.FINISHING || stream.finish != null, "%s doesn't finish", stream.id);
+            follower(stream).follow(60_000);
+            // The ack_wait of held events begins anew when their group is loaded.
+            consumers.list(stream);
+            // Some readers learn of a loss only with the next event.
+            site.owner.await("an append", writers.append(stream));
+        }
+        pause(8_000);
+        for (History stream : streams()) {
+            readWhole(stream);
+            follower(stream).pass(Position.MAX);
+            stream.groups.values().stream()
+                    .filter(group -> group.exists)
+                    .forEach(group -> consumers.drain(stream, group));
+            consumers.list(stream);
+            var audit =
+                    site.call("audit " + stream.id, backend -> backend.reads().audit(stream.kind.stream));
+            world.check(
+                    audit.succeeded() && audit.result().mismatches() == 0,
+                    "the audit of %s finds %s",
+                    stream.id,
+                    audit);
+            for (History.Sent event : stream.events.values()) {
+                world.check(
+                        stream.mayLack(event.id) || event.batch.stream().allMatch(other -> other.id != null),
+                        "%s has a part of the batch of %s",
+                        stream.id,
+                        event.id);
+            }
+        }
+    }
+
+    private void readWhole(History stream) {
+        Future<Boolean> read = readers.read(stream, Position.ZERO, false, View.LIVE, false);
+        world.check(site.owner.await("a read", read) && read.result(), "%s can't be read without a fault", stream.id);
+    }
+
+    private void deleteEverything() throws IOException {
+        streams().forEach(writers::delete);
+        if (world.oneIn(2)) {
+            world.time.run(world.random.nextInt(40));
+            site.kill(false);
+            site.start();
+        }
+        site.awaitResponses();
+        pause(0);
+        streams().forEach(writers::delete);
+        rest();
+        world.check(streams().isEmpty(), "a stream can't be deleted");
+        ClientMemory memory = site.owner.machine.memory().clients;
+        world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory");
+        for (MemoryUse use : MemoryUse.values()) {
+            world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use);
+        }
+        List<String> left = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(site.data)) {
+            files.filter(Files::isRegularFile)
+                    .forEach(file -> left.add(site.data.relativize(file).toString()));
+        }
+        world.bucket.keySet().stream().filter(name -> name.endsWith(".seg")).forEach(left::add);
+        if (!model.hasLostData()) {
+            world.redis.image().keys().keySet().forEach(key -> left.add(key.toString()));
+        }
+        left.removeIf(name -> plan.streams().stream().noneMatch(kind -> name.contains(kind.stream.value())));
+        world.check(left.isEmpty(), "deleted streams have left %s", left);
+    }
+}

@@ -1,0 +1,73 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.Archive;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** {@code -Dtidemark.seeds=N} runs more seeds. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
+class ShardSimulationTest {
+    private static final int SEEDS = 20;
+
+    @Test
+    void theShardKeepsItsPromises() throws Exception {
+        Long only = Long.getLong("tidemark.seed");
+        long[] seeds = only == null
+                ? LongStream.range(0, Math.max(SEEDS, Long.getLong("tidemark.seeds", 0)))
+                        .toArray()
+                : new long[] {only};
+        Set<String> unmet = new TreeSet<>(List.of(
+                "a start of SERVER",
+                "a start of SERVER_WITH_TIER",
+                "a start of CLUSTER",
+                "a start of an interim owner",
+                "a hand-over",
+                "a kill within a write",
+                "the disk is full",
+                "default lags",
+                "steps with idle streams",
+                "duplicates",
+                "filtered reads",
+                "followed events",
+                "drained groups",
+                "gaps: LOST"));
+        for (long seed : seeds) {
+            Seeds.Result result = Seeds.run(seed);
+            if (result.failure() != null) {
+                throw new AssertionError("-Dtidemark.seed=" + seed + ": " + result.failure(), result.failure());
+            }
+            unmet.removeAll(result.counts().keySet());
+        }
+        assertTrue(only != null || unmet.isEmpty(), "no seed has met " + unmet);
+    }
+
+    @Test
+    void aSeedGivesTheSameTraceInAnotherJvm() throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC"));
+        command.addAll(List.of(Archive.JVM_FLAGS.split(" ")));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Seeds.class.getName(), "1", "0"));
+        Process other = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try {
+            List<String> here = List.of(Seeds.run(0).toString(), Seeds.run(1).toString());
+            assertEquals(
+                    here,
+                    other.inputReader()
+                            .lines()
+                            .filter(line -> line.startsWith("seed "))
+                            .sorted()
+                            .toList());
+        } finally {
+            other.destroyForcibly();
+        }
+    }
+}

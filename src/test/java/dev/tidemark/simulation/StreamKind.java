@@ -1,0 +1,34 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.event.id.StreamName;
+import java.util.Locale;
+import java.util.Map;
+
+/** The streams of a run. Each name keeps its kind through all incarnations. */
+enum StreamKind {
+    PLAIN(Map.of()),
+    /** Mostly stays young, and is often idle or empty. */
+    QUIET(Map.of()),
+    /** Soon outgrows the shared queue. */
+    LARGE(Map.of("roll", "hourly")),
+    STRIPED(Map.of("stripes", 2)),
+    WINDOWED(Map.of("acceptance_window", "1s")),
+    AGING(Map.of("roll", "hourly", "archive_max_age", StreamKind.PRUNED_MS + "ms")),
+    EXPIRING(Map.of("expire_after", StreamKind.EXPIRES_MS + "ms")),
+    FINISHING(Map.of("finish_after_idle", StreamKind.FINISHES_MS + "ms"));
+
+    static final long PRUNED_MS = 3_600_000;
+    static final long EXPIRES_MS = 20_000;
+    static final long FINISHES_MS = 8_000;
+
+    final StreamName stream = new StreamName(name().toLowerCase(Locale.ROOT));
+    final Map<String, Object> settings;
+
+    StreamKind(Map<String, Object> settings) {
+        this.settings = settings;
+    }
+
+    boolean arrivesInOrder() {
+        return this != STRIPED && this != WINDOWED;
+    }
+}

@@ -1,0 +1,239 @@
+package dev.tidemark.simulation;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.ingest.AppendRequest;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.BodyMemory;
+import dev.tidemark.ingest.BodyOptions;
+import dev.tidemark.ingest.LifeOptions;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.simulation.machine.World;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The clients that create, change, fill and delete streams. */
+final class Writers {
+    /** A repeated request must come while its key is remembered. */
+    private static final long REPEAT_MS_MAX = 600_000;
+
+    /** One append, with all its attempts. */
+    private static final class Request {
+        History stream;
+        final List<History.Sent> events = new ArrayList<>();
+        ProducerHeaders producer = ProducerHeaders.NONE;
+        String eventTime;
+        String finish;
+        long sentMs;
+        long losses;
+        boolean isAcknowledged;
+    }
+
+    private final World world;
+    private final Site site;
+    private final Model model;
+    private final BodyMemory bodies;
+    /** The last request of each stream that can be repeated. */
+    private final Map<StreamKind, Request> repeatable = new TreeMap<>();
+
+    private long numbers;
+
+    Writers(World world, Site site, Model model) {
+        this.world = world;
+        this.site = site;
+        this.model = model;
+        bodies = new BodyMemory(Long.MAX_VALUE / 4, world.time);
+    }
+
+    // ---- streams
+
+    Future<?> create(StreamKind kind) {
+        Map<String, Object> settings = new TreeMap<>(kind.settings);
+        settings.put("live_max_events", 2);
+        settings.put("tail_capacity", world.oneOf(List.of(1, 4, 1_000)));
+        long sentMs = site.owner.machine.clock().wallMs();
+        model.creating(kind);
+        return site.send("create " + kind, backend -> backend.ingest().put(kind.stream, settings))
+                .onSuccess(put -> {
+                    world.trace("< created " + put.stream().id());
+                    if (put.created() && model.of(put.stream().id().generation()) == null) {
+                        model.created(kind, put.stream().id()).activeMs = sentMs;
+                    }
+                });
+    }
+
+    Future<?> change(History stream) {
+        long value = Math.max(2, stream.setting) + 1;
+        Map<String, Object> settings = new TreeMap<>(stream.kind.settings);
+        settings.put("live_max_events", value);
+        if (stream.kind == StreamKind.EXPIRING || stream.mayBeGone) {
+            model.creating(stream.kind);
+        }
+        return site.send("change " + stream.id, backend -> backend.ingest().put(stream.kind.stream, settings))
+                .onSuccess(put -> {
+                    world.trace("< changed " + put.stream().id());
+                    if (put.stream().id().equals(stream.id)) {
+                        stream.setting = value;
+                        stream.changedMs = world.time.elapsedMs();
+                    }
+                });
+    }
+
+    Future<?> delete(History stream) {
+        stream.mayBeGone = true;
+        return site.send("delete " + stream.id, backend -> backend.ingest().delete(stream.kind.stream))
+                .onSuccess(deleted -> {
+                    world.trace("< deleted " + stream.id);
+                    model.deleted(stream);
+                });
+    }
+
+    Future<?> fold(History stream) {
+        return site.send("fold " + stream.id, backend -> backend.folds().foldNow(stream.kind.stream))
+                .onSuccess(watermark -> {
+                    world.trace("< folded " + stream.id + " to " + watermark);
+                    if (!stream.isGone) {
+                        model.archived(stream, watermark);
+                    }
+                });
+    }
+
+    // ---- events
+
+    /** Sends a new request, or repeats the last one of a producer. */
+    @CanIgnoreReturnValue
+    Future<?> append(History stream) {
+        Request last = repeatable.get(stream.kind);
+        boolean isRemembered = last != null
+                && last.stream.equals(stream)
+                && last.losses == model.losses()
+                && world.time.latestWallMs() < last.sentMs + REPEAT_MS_MAX
+                && !stream.mayBeGone
+                && stream.kind != StreamKind.EXPIRING;
+        if (isRemembered && (!last.isAcknowledged || world.oneIn(5))) {
+            return send(last);
+        }
+        Request request = newRequest(stream);
+        if (world.oneIn(2)) {
+            request.producer = isRemembered && last.producer.id() != null
+                    ? new ProducerHeaders(
+                            last.producer.id(), "0", Long.toString(Long.parseLong(last.producer.seq()) + 1), null)
+                    : world.oneIn(3)
+                            ? new ProducerHeaders("p" + numbers, "0", "0", null)
+                            : new ProducerHeaders(null, null, null, "k" + numbers);
+            repeatable.put(stream.kind, request);
+        }
+        return send(request);
+    }
+
+    private Request newRequest(History stream) {
+        Request request = new Request();
+        request.stream = stream;
+        request.sentMs = site.owner.machine.clock().wallMs();
+        request.losses = model.losses();
+        for (int left = stream.kind == StreamKind.QUIET ? 0 : world.random.nextInt(4); left >= 0; left--) {
+            long number = ++numbers;
+            String padding = stream.kind != StreamKind.LARGE
+                    ? ""
+                    : world.random.longs(15).boxed().toList().toString().repeat(world.oneIn(3) ? 90 : 1);
+            String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"é\":\"" + padding + "\"}";
+            History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
+            request.events.add(event);
+            model.sent(stream.kind).put(number, event);
+        }
+        if (stream.kind == StreamKind.WINDOWED && world.oneIn(2)) {
+            request.eventTime = java.time.Instant.ofEpochMilli(request.sentMs - world.random.nextInt(1_500))
+                    .toString();
+        }
+        request.finish = stream.kind.arrivesInOrder() && world.oneIn(60) ? "done" : null;
+        return request;
+    }
+
+    private Future<?> send(Request request) {
+        Buffer body = Buffer.buffer();
+        request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
+        AppendRequest append = new AppendRequest(
+                request.stream.kind.stream,
+                "application/x-ndjson",
+                null,
+                request.eventTime,
+                body,
+                bodies.share(() -> {}),
+                true,
+                request.producer,
+                null,
+                "client#" + world.random.nextInt(9),
+                request.stream.kind != StreamKind.WINDOWED && world.oneIn(8),
+                false,
+                BodyOptions.NONE,
+                AppendRequest.WHOLE,
+                new LifeOptions(request.finish, Map.of()));
+        String what = "append " + request.events.get(0).number + " to " + request.stream.id
+                + (append.archived() ? ", archived" : "")
+                + (request.producer.equals(ProducerHeaders.NONE) ? "" : ", once");
+        return site.send(what, backend -> backend.ingest().append(append))
+                .onSuccess(result -> acknowledged(request, result))
+                .onFailure(failure -> {
+                    if (failure instanceof Problem problem) {
+                        refused(request, problem);
+                    }
+                });
+    }
+
+    private void acknowledged(Request request, AppendResult result) {
+        List<Position> ids = result.ids().stream().map(EventId::position).toList();
+        world.trace("< append " + request.events.get(0).number + ": " + ids + " " + result.ack());
+        world.count(result.duplicate() ? "duplicates" : "appends");
+        request.isAcknowledged = true;
+        History stream = Objects.requireNonNullElseGet(
+                model.of(result.cursor().generation()),
+                () -> model.created(
+                        request.stream.kind,
+                        new StreamId(result.stream(), result.cursor().generation())));
+        for (int i = 0; i < request.events.size(); i++) {
+            stream.place(request.events.get(i), ids.get(i));
+        }
+        stream.activeMs =
+                Math.max(stream.activeMs, Math.min(request.sentMs, ids.get(0).ms()));
+        if (result.finished()) {
+            stream.finish = ids.get(ids.size() - 1);
+        }
+        if (result.ack().equals("archived")) {
+            model.archived(stream, Collections.max(ids));
+        }
+    }
+
+    private void refused(Request request, Problem problem) {
+        History stream = request.stream;
+        stream.hadRefusal |= problem.kind() == Problem.Kind.UNAVAILABLE;
+        world.check(
+                model.hasLostData() || !problem.detail().contains("hasn't got the archive"),
+                "an append to %s needs the tier",
+                stream.id);
+        world.check(
+                !Set.of(Problem.Kind.SEQ_GAP, Problem.Kind.BODY_CHANGED).contains(problem.kind())
+                        || stream.mayHaveGap
+                        || stream.mayBeGone,
+                "%s has forgotten a producer: %s",
+                stream.id,
+                problem.detail());
+        if (request.producer.equals(ProducerHeaders.NONE)
+                && Problem.Stored.NO.text().equals(problem.fields().get("stored"))) {
+            for (History.Sent event : request.events) {
+                world.check(event.id == null, "%s has the refused event %d", stream.id, event.number);
+                event.isRefused = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package dev.tidemark.simulation.machine;
+
+import dev.tidemark.tier.ObjectStore;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/** One process's use of the bucket. Fault model: a request fails, and a failed write may have happened. Objects are never damaged. */
+record SimulatedStore(World world, SimulatedMachine machine) implements ObjectStore {
+    @Override
+    public void put(String name, Path content) throws IOException {
+        byte[] bytes = Files.readAllBytes(content);
+        write("put " + name, () -> world.bucket.put(name, bytes));
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        write("delete " + name, () -> world.bucket.remove(name));
+    }
+
+    private void write(String request, Runnable change) throws IOException {
+        machine.beforeWrite();
+        reach();
+        change.run();
+        world.onWrite.accept(request);
+        // The ids of data directories aren't drawn from the seed.
+        world.trace("  tier " + request.replaceAll("[0-9a-f]{32}", "ID"));
+        reach();
+    }
+
+    @Override
+    public byte[] get(String name, long from, int length) throws IOException {
+        reach();
+        byte[] object = world.bucket.get(name);
+        if (object == null) {
+            throw new NoSuchFileException(name);
+        }
+        if (from + length > object.length) {
+            throw new EOFException(name);
+        }
+        return Arrays.copyOfRange(object, (int) from, (int) from + length);
+    }
+
+    @Override
+    public List<Stored> list(String prefix) throws IOException {
+        reach();
+        return world.bucket.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+                .map(object -> new Stored(object.getKey(), object.getValue().length))
+                .toList();
+    }
+
+    @Override
+    public boolean isConcurrent() {
+        return false;
+    }
+
+    private void reach() throws IOException {
+        if (!machine.isAlive()
+                || (world.failingRequestsPercent > 0 && world.random.nextInt(100) < world.failingRequestsPercent)) {
+            throw new IOException("the tier is unreachable");
+        }
+    }
+}
