@@ -132,11 +132,13 @@ public final class Restore {
 
     /**
      * The tombstones of the streams whose removal from the store hasn't ended. A stream was deleted too if the same owner, or a later one, has
-     * stored a newer stream under its name. Otherwise it would come back once the newer one is gone.
+     * stored a newer stream under its name. Otherwise it would come back once the newer one is gone. Records that a backup has written don't
+     * count, because a backup keeps the events of deleted streams.
      */
     public List<StreamRecord> tombstones() {
         Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
         Map<StreamName, List<ObjectStore.Stored>> byName = newestRecords.stream()
+                .filter(object -> StreamObjects.epochOfRecord(object.name()) != StreamObjects.EPOCH)
                 .collect(Collectors.groupingBy(object -> known(object).id().name()));
         return byName.values().stream()
                 .flatMap(same -> same.stream()

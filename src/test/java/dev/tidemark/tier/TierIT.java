@@ -18,6 +18,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
@@ -845,5 +846,20 @@ class TierIT {
                 && name.startsWith(StreamObjects.ROOT)
                 && copy.memory.objects.keySet().removeIf(object -> object.startsWith(StreamObjects.ROOT));
         assertEquals(0, restore.run(dir.resolve("next"), next, record -> record, record -> 0));
+    }
+
+    @Test
+    void theEventsOfAStreamThatABackupHasMarkedAsDeletedStay() throws IOException {
+        StreamRecord deleted = StreamArchiveIT.RECORD.tombstone();
+        for (long epoch : List.of(StreamObjects.EPOCH, 1L)) {
+            Path record =
+                    dir.resolve("tier").resolve(StreamObjects.of(deleted.id()).record(epoch, 1));
+            Files.createDirectories(record.getParent());
+            Files.writeString(record, RecordText.file(deleted));
+            Restore restore = new Restore(store(), one -> {});
+            assertEquals(0, restore.run(dir.resolve("new" + epoch), one -> 0));
+            assertEquals(
+                    epoch == StreamObjects.EPOCH ? 0 : 1, restore.tombstones().size());
+        }
     }
 }
