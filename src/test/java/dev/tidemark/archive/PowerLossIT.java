@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * What is on disk after a power loss: every page that was forced, and of the pages written since, any subset, whole. The images are
@@ -136,5 +138,30 @@ class PowerLossIT {
         }
         assertTrue(some);
         assertFalse(changed.isEmpty());
+    }
+
+    /** The first 72 bytes end with the place of the last excerpt. Its number follows, and is written later. */
+    @ParameterizedTest
+    @CsvSource({"false, 72", "true, 72", "true, 4096"})
+    void eventsThatFollowAHeaderWithoutItsExcerptsOutliveTheNextStart(boolean blocks, int headerBytes) {
+        int forced = 5;
+        files.blocks = blocks;
+        Path live = root.resolve("live");
+        Path image = root.resolve("image");
+        StreamArchive archive = files.open(live);
+        fold(archive, events.subList(0, forced));
+        Trees.copy(live, image);
+        events.subList(forced, forced + 3).forEach(event -> archive.append(slices(event)));
+        ArchiveFiles.write(
+                ArchiveFiles.file(image, 0), 0, ArchiveFiles.read(ArchiveFiles.file(live, 0), 0, headerBytes));
+
+        StreamArchive next = files.open(image);
+        assertEquals(forced, next.end().lastOrdinal(0));
+        fold(next, events.subList(forced, forced + 2));
+        Path killed = root.resolve("killed");
+        Trees.copy(image, killed);
+        StreamArchive last = files.open(killed);
+        assertEquals(forced + 2, last.end().lastOrdinal(0));
+        assertEquals(ids(events.subList(0, forced + 2)), ids(readAll(last)));
     }
 }

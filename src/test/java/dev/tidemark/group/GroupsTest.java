@@ -16,6 +16,7 @@ import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -348,5 +349,20 @@ class GroupsTest extends OneGroup {
         assertEquals(longest, longest.journal().owner());
         assertThrows(Problem.class, () -> StreamName.ofUser(longest.journal().value()));
         assertThrows(Problem.class, () -> longest.journal().journal());
+    }
+
+    @Test
+    void aJournalWhoseFirstSnapshotIsLostKeepsItsLaterGroups() {
+        world.append(2);
+        now(groups.put(new GroupId(world.name(), "lost"), Start.EARLIEST, Map.of(), Groups.Existing.CHANGE));
+        Position snapshot = journal.end;
+        create();
+        take("a", 1);
+        journal.remove(snapshot, Gap.Reason.LOST);
+        restart();
+        assertEquals("2x1", take("a", 9));
+        restart();
+        assertEquals(1, now(groups.list(world.name())).size());
+        assertEquals(2, settle(Settle.Verb.ACK, "a", 1, 2));
     }
 }

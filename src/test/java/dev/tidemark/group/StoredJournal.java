@@ -57,8 +57,12 @@ final class StoredJournal {
     }
 
     void damage(Position id) {
+        remove(id, Gap.Reason.DAMAGED);
+    }
+
+    void remove(Position id, Gap.Reason reason) {
         records.remove(id);
-        gaps.add(new Gap(id.previous(), id, Gap.Reason.DAMAGED));
+        gaps.add(new Gap(id.previous(), id, reason));
     }
 
     void prune(Position through) {

@@ -8,7 +8,7 @@ import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.Map;
 
-/** A stream of one stripe whose snapshot and state a test sets. */
+/** A stream whose state a test sets. The snapshot is that of its last stripe, and the others stay closed. */
 public final class FixedStream implements LiveStream {
     private final StreamId id;
     private final StreamSettings settings;
@@ -39,12 +39,12 @@ public final class FixedStream implements LiveStream {
 
     @Override
     public int stripes() {
-        return 1;
+        return settings.stripes();
     }
 
     @Override
     public StripeSnapshot snapshot(int stripe) {
-        return snapshot;
+        return stripe == stripes() - 1 ? snapshot : StripeSnapshot.COLD;
     }
 
     @Override

@@ -190,4 +190,15 @@ class RetentionRoundTest {
         assertEquals(0, folds.size());
         assertEquals(0, round.looksAhead());
     }
+
+    @Test
+    void aStreamIsFoldedThoughAppendsHaveOpenedOnlyOneOfItsStripes() {
+        succeeded(world.append(3));
+        world.seal();
+        FixedStream striped = new FixedStream(KeeperWorld.STREAM, Map.of(Setting.STRIPES, 2L));
+        striped.snapshot = world.liveStream().snapshot(0);
+        round.run(List.of(striped));
+        beats(LAG_MS + 200);
+        assertEquals(1, folds.size());
+    }
 }

@@ -425,4 +425,24 @@ class YoungStreamsIT {
         assertNotEquals(0, refused.exit());
         assertTrue((refused.text() + refused.err()).contains("perhaps its disk isn't mounted"), refused.err());
     }
+
+    @Test
+    void aStreamWithEventsOfTwoDaysKeepsTheOlderDayWhenItMoves() {
+        try (ServerProcess past = start("data", "TIDEMARK_TEST_CLOCK_OFFSET", "-24h")) {
+            assertEquals(201, past.api().append("s", List.of("1")).status());
+            past.terminate();
+        }
+        try (ServerProcess server = start("data")) {
+            Api api = server.api();
+            assertEquals(201, api.append("s", List.of("2")).status());
+            assertEquals(200, api.fold("s").status());
+            append(api, "s", secret(1, 20_000));
+            await(() -> folders("data").contains("s"));
+            assertEquals(200, api.fold("s").status());
+            assertEquals(3, api.events("/v1/streams/s/events").size());
+            assertEquals(
+                    3,
+                    api.get("/v1/streams/s/tail").json().getJsonArray("events").size());
+        }
+    }
 }

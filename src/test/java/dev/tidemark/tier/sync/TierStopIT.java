@@ -4,18 +4,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.FakeBucket;
 import dev.tidemark.tier.S3Server;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -144,6 +148,49 @@ class TierStopIT {
             assertEquals(List.of("1"), read(server, "a"));
             Awaitility.await()
                     .until(() -> server.api().get("/health/ready").text().contains(missing));
+        }
+    }
+
+    @Test
+    void aNewDiskFinishesTheDeletionsThatWereLostWithTheOldOne() throws IOException {
+        Path tier = dir.resolve("tier");
+        environment.put("TIDEMARK_TIER_URL", tier.toUri().toString());
+        Map<Path, byte[]> old = new HashMap<>();
+        try (ServerProcess first = start("first")) {
+            Stream.of("buried", "replaced").forEach(stream -> append(first, stream, 1));
+            first.terminate();
+        }
+        try (Stream<Path> all = Files.walk(tier.resolve("s"))) {
+            for (Path file : all.filter(Files::isRegularFile).toList()) {
+                old.put(file, Files.readAllBytes(file));
+            }
+        }
+        ConditionFactory soon = Awaitility.await().atMost(Duration.ofSeconds(20));
+        try (ServerProcess first = start("first")) {
+            Stream.of("buried", "replaced")
+                    .forEach(stream ->
+                            assertEquals(204, first.api().delete(stream).status()));
+            append(first, "replaced", 2);
+            soon.until(() -> old.keySet().stream().noneMatch(Files::exists));
+            first.terminate();
+        }
+        // One removal got as far as its tombstone, and the other never began.
+        for (Map.Entry<Path, byte[]> object : old.entrySet()) {
+            Path file = object.getKey();
+            Files.createDirectories(file.getParent());
+            Files.write(file, object.getValue());
+            if (file.toString().matches(".*/buried/.*json")) {
+                Files.writeString(
+                        file,
+                        RecordText.file(RecordText.parse(Files.readString(file)).tombstone()));
+            }
+        }
+        try (ServerProcess second = start("second")) {
+            soon.untilAsserted(() -> assertEquals(
+                    List.of(), old.keySet().stream().filter(Files::exists).toList()));
+            assertEquals(List.of("2"), read(second, "replaced"));
+            assertEquals(404, second.api().get(Api.stream("buried")).status());
+            second.assertCleanLog();
         }
     }
 }
