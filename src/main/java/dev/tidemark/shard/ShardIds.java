@@ -49,6 +49,7 @@ public final class ShardIds {
     private final AcknowledgedFile acknowledged;
     private final Position archived;
     private final RecoveredState before;
+    private final boolean lacksAcknowledgements;
 
     public final IdReservation ids;
 
@@ -77,6 +78,7 @@ public final class ShardIds {
         if (before.doubtsAcknowledgements()) {
             acknowledged.doubtAll();
         }
+        lacksAcknowledgements = before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasDoubts());
         CallerContext callers = CallerContext.of(vertx);
         ids = before.ids(
                 (highMs, startMs) -> callers.here(reserve(highMs, startMs)),
@@ -89,6 +91,11 @@ public final class ShardIds {
     /** Waits for the first attempt to reserve ids. The next owner would take a stream that is older than any reservation for a sign of a loss. */
     Future<?> firstReservation() {
         return Future.any(CallerContext.of(vertx).here(ids.tried()), vertx.timer(FIRST_MS_MAX));
+    }
+
+    /** True if a stop of the machine may have taken the notes of events that aren't folded. */
+    public boolean mayLackAcknowledgements() {
+        return lacksAcknowledgements;
     }
 
     /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */

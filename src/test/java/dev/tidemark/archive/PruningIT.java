@@ -85,6 +85,16 @@ class PruningIT {
     }
 
     @Test
+    void aPrunedFileIsNotMissedAfterAKill() {
+        files.days(dir, 1, EACH);
+        StreamArchive killed = files.open(dir);
+        ArchiveContract.fold(killed, Sample.run(DAY_MS, EACH + 1, EACH));
+        assertEquals(Position.MAX, killed.prune(at(DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
+        assertEquals(EACH, killed.events());
+        assertEquals(List.of(), damage(ArchiveCheck.of(dir, StreamArchiveIT.RECORD)));
+    }
+
+    @Test
     void aFileThatIsLostBehindPrunedOnesIsDamage() throws IOException {
         files.days(dir, DAYS, EACH);
         StreamArchive archive = files.open(dir);

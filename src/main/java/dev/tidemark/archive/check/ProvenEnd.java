@@ -4,6 +4,7 @@ import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.ArchiveView;
 import dev.tidemark.archive.store.CleanClose;
+import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.event.id.Position;
 import java.nio.file.Path;
 
@@ -39,7 +40,8 @@ public record ProvenEnd(By by, int cycle, long count, Position last) {
     /** The end that the marker of a clean stop tells, if there is one. */
     public static ProvenEnd ofMarker(Path folder) {
         ArchiveTotals marker = CleanClose.read(folder);
-        return marker == null
+        // Retention may have removed the file of an old marker.
+        return marker == null || marker.cycle < Pruning.noted(folder).cycle
                 ? new ProvenEnd(By.NOBODY, RollFiles.NONE, 0, Position.ZERO)
                 : new ProvenEnd(By.CLEAN_STOP, marker.cycle, marker.count, marker.last);
     }

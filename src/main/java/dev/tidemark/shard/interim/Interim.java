@@ -23,6 +23,7 @@ import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -70,9 +71,14 @@ public final class Interim implements ArchivedState, RecordStore {
         EndText found = table.of(stream.id());
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
-        Future<Boolean> hidesLoss = found == null || !found.copied().isBefore(archived.watermark())
+        boolean mayHide = found != null && found.copied().isBefore(archived.watermark());
+        // Without the key, nothing tells which ordinals the tier has above the end. Only idle streams have no key.
+        boolean needsKey = !table.has(stream.id());
+        Future<Boolean> hidesLoss = !mayHide && !needsKey
                 ? Future.succeededFuture(false)
-                : reader.state(stream.stripe(stripe)).map(key -> hidesLoss(found, key));
+                : reader.state(stream.stripe(stripe))
+                        .map(key -> (needsKey && !key.exists())
+                                || (mayHide && hidesLoss(Objects.requireNonNull(found), key)));
         Future<LiveLogPage> range = reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1);
         return Future.all(hidesLoss, range)
                 .map(both -> range.result())

@@ -137,7 +137,8 @@ public class OnDisk implements Storage {
 
     /** Does the folds of a stop. True if they have left nothing. */
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
-        return last.ofOpenStreams(timeoutMs);
+        // Events of closed streams can wait in Redis only if their loss would be noticed.
+        return ground.ids().mayLackAcknowledgements() ? last.ofAllStreams(timeoutMs) : last.ofOpenStreams(timeoutMs);
     }
 
     // ---- ports
