@@ -18,6 +18,8 @@ import java.util.TreeSet;
 
 /** The clients of groups. A group delivers each event until it is acknowledged or rejected, and never after that. */
 record Consumers(World world, Site site, Model model) {
+    private static final int DRAINED_AT_ONCE = 500;
+
     /** Creates one of a stream's groups, deletes it, or works in it. */
     Future<?> use(History stream) {
         String name = world.oneOf(List.of("all", "stopping", "stopping", "filtered"));
@@ -40,7 +42,7 @@ record Consumers(World world, Site site, Model model) {
                 Settle.Verb.REJECT,
                 Settle.Verb.RELEASE,
                 Settle.Verb.EXTEND));
-        return work(stream, group, 1 + world.random.nextInt(4), world.oneIn(4) ? 2_000 : 0, verb);
+        return work(stream, group, 1 + world.random.nextInt(6), world.oneIn(4) ? 2_000 : 0, verb);
     }
 
     private Future<?> create(History stream, GroupHistory group) {
@@ -134,11 +136,17 @@ record Consumers(World world, Site site, Model model) {
                                             new Settle(
                                                     verb,
                                                     take.consumer(),
-                                                    ids,
+                                                    max < DRAINED_AT_ONCE ? some(ids) : ids,
                                                     verb == Settle.Verb.RELEASE ? 0L : null,
                                                     ""))
                                     .map(true);
                 });
+    }
+
+    /** Leaves an event out at times. */
+    private List<Position> some(List<Position> ids) {
+        Position left = ids.size() > 1 && world.oneIn(2) ? world.oneOf(ids) : Position.ZERO;
+        return ids.stream().filter(id -> !id.equals(left)).toList();
     }
 
     private void refused(History stream, GroupHistory group, Problem problem) {
@@ -191,7 +199,7 @@ record Consumers(World world, Site site, Model model) {
         site.owner.await("a retry", retry(group));
         Future<Boolean> more;
         do {
-            more = work(stream, group, 50, 0, Settle.Verb.ACK);
+            more = work(stream, group, DRAINED_AT_ONCE, 0, Settle.Verb.ACK);
         } while (site.owner.await("a take", more) && more.result());
         if (more.failed()) {
             return;

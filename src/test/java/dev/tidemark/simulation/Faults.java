@@ -12,9 +12,9 @@ import java.util.List;
  *
  * <ul>
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
- * <li>Its machine loses power, or its disk. The newest entry of the shared queue is damaged.
+ * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged.
  * <li>Redis is unreachable or full; connections break, and their commands arrive late or never.
- * <li>Redis comes back empty or older, while the owner runs or is down.
+ * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
  * <li>The tier fails all requests or some. The disk is full, or forces fail. The clock jumps.
  * </ul>
  */
@@ -26,6 +26,7 @@ final class Faults {
     private final Site site;
     private final Model model;
     private FakeLiveLog.Image older;
+    private long savedBootId;
     private long redisTroubledUntilMs;
 
     Faults(World world, Plan plan, Site site, Model model) {
@@ -147,6 +148,7 @@ final class Faults {
         if (plan.loss() == Plan.Loss.NEWEST) {
             world.trace("Redis saves");
             older = world.redis.image();
+            savedBootId = world.bootId;
         }
     }
 
@@ -154,6 +156,7 @@ final class Faults {
         if (plan.loss() == Plan.Loss.NOTHING || plan.loss() == Plan.Loss.QUEUE_END) {
             return;
         }
+        older = savedBootId == site.owner.machine.bootId() ? older : null;
         world.note(older == null ? "Redis loses everything" : "Redis comes back older");
         world.redis.restore(older == null ? new FakeLiveLog().image() : older);
         model.lose(false);
@@ -166,7 +169,7 @@ final class Faults {
 
     /** Ends the owner in some way, and starts the next one. */
     void replaceOwner(Runnable traffic) throws IOException {
-        int way = world.random.nextInt(8);
+        int way = plan.loss() == Plan.Loss.QUEUE_END && !world.oneIn(4) ? 6 : world.random.nextInt(8);
         if (plan.inCluster() && way < 2) {
             site.handOver(traffic);
         } else if (plan.inCluster() && way == 2) {
@@ -198,20 +201,34 @@ final class Faults {
         startAgain();
     }
 
+    /** Stops the machines of the owner and of Redis. The next owners may die too, before a client has come. */
+    void dieWithRedis() throws IOException {
+        site.kill(true);
+        loseRedis();
+        site.start();
+        for (int left = world.random.nextInt(4); left > 0; left--) {
+            site.kill(false);
+            site.start();
+        }
+    }
+
     private void startAgain() throws IOException {
         boolean wasDoubted = world.time.elapsedMs() < site.doubtedUntilMs;
         if (world.oneIn(6)) {
             world.note("hours pass");
             world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
         }
-        if (plan.loss() == Plan.Loss.QUEUE_END && world.oneIn(2) && site.owner.machine.damageQueueEnd("third")) {
+        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueueEnd("third")) {
             world.note("the end of the shared queue is damaged");
             model.damageYoungStreams();
         }
         if (wasDoubted) {
             site.doubtedUntilMs = Long.MAX_VALUE;
         }
-        if (plan.kind() == Plan.Kind.SERVER_WITH_TIER && plan.loss() == Plan.Loss.EVERYTHING && world.oneIn(5)) {
+        if (plan.kind() == Plan.Kind.SERVER_WITH_TIER
+                && plan.loss() == Plan.Loss.EVERYTHING
+                && world.oneIn(5)
+                && !site.isUnknownToTier()) {
             world.note("the machine is lost");
             Disk.deleteTree(site.owner.machine.remains());
             world.redis.restore(new FakeLiveLog().image());

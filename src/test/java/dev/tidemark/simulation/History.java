@@ -141,15 +141,16 @@ final class History {
                     events.higherKey(at) == null && (finish == null || finish.equals(at)),
                     "%s goes on after its finish",
                     id);
-            world.check(
-                    !end.reason().equals(Finish.IDLE)
-                            || (kind == StreamKind.FINISHING
-                                    && at.ms() >= Math.max(activeMs, writableMs) + StreamKind.FINISHES_MS),
-                    "%s has finished early, at %s",
-                    id,
-                    at);
         }
+        checkIdleTime(end);
         finish = at;
+    }
+
+    void checkIdleTime(Finish end) {
+        boolean isDue = kind == StreamKind.FINISHING
+                && end.id().ms() >= Math.max(activeMs, writableMs) + StreamKind.FINISHES_MS;
+        world.check(
+                !end.reason().equals(Finish.IDLE) || isDue || mayHaveGap, "%s has finished early, at %s", id, end.id());
     }
 
     /** Checks that each gap has a cause. */

@@ -96,6 +96,9 @@ final class Model {
             world.check(!present.isGone || present.mayReturn, "%s is back after its deletion", present.id);
             world.check(stream.settings().liveMaxEvents() >= present.setting, "%s has lost a setting", present.id);
             present.isGone = false;
+            if (stream.finish() != null) {
+                present.checkIdleTime(stream.finish());
+            }
         }
         return present;
     }

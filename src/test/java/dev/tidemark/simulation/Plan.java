@@ -86,7 +86,7 @@ record Plan(
                 young,
                 smallMemory,
                 clockGoesBack,
-                kind != Kind.CLUSTER && world.oneIn(2),
+                kind != Kind.CLUSTER && !world.oneIn(3),
                 settings,
                 streams.subList(0, 3 + world.random.nextInt(4)));
     }

@@ -102,21 +102,22 @@ record Readers(World world, Site site) {
     }
 
     private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {
-        return scan.next(1 + world.random.nextInt(20), 1 << 16).compose(page -> {
-            got.complete = page.complete() && page.cursor().generation().equals(stream.id.generation());
-            if (got.complete) {
-                got.ids.addAll(descending ? 0 : got.ids.size(), stream.see(page.events()));
-                got.gaps.addAll(page.gaps());
-                stream.seeGaps(page.gaps());
-            }
-            if (page.end() || !got.complete) {
-                return Future.succeededFuture();
-            }
-            return Vertx.currentContext()
-                    .owner()
-                    .timer(1 + world.random.nextInt(world.oneIn(8) ? 2_000 : 3))
-                    .compose(paused -> pull(stream, scan, descending, got));
-        });
+        return scan.next(1 + world.random.nextInt(20 + stream.events.size() / 2), 1 << 16)
+                .compose(page -> {
+                    got.complete = page.complete() && page.cursor().generation().equals(stream.id.generation());
+                    if (got.complete) {
+                        got.ids.addAll(descending ? 0 : got.ids.size(), stream.see(page.events()));
+                        got.gaps.addAll(page.gaps());
+                        stream.seeGaps(page.gaps());
+                    }
+                    if (page.end() || !got.complete) {
+                        return Future.succeededFuture();
+                    }
+                    return Vertx.currentContext()
+                            .owner()
+                            .timer(1 + world.random.nextInt(world.oneIn(8) ? 2_000 : 3))
+                            .compose(paused -> pull(stream, scan, descending, got));
+                });
     }
 
     private Search search(Backend backend, History stream) {

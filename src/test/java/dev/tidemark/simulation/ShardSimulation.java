@@ -61,7 +61,14 @@ final class ShardSimulation {
                 step();
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
             }
+            for (History stream : streams()) {
+                if (stream.kind != StreamKind.LARGE && world.oneIn(stream.kind == StreamKind.STRIPED ? 3 : 40)) {
+                    site.owner.await("a flood", writers.flood(stream));
+                }
+            }
             faults.crash();
+            pause(0);
+            streams().forEach(readers::read);
             readEverything();
             deleteEverything();
         } finally {
@@ -106,13 +113,25 @@ final class ShardSimulation {
                     !world.oneIn(10) ? 5_000 : plan.defaultLags() && world.oneIn(4) ? 450_000 : 40_000));
         } else if (dice < 90) {
             faults.saveRedis();
+            if (plan.loss() == Plan.Loss.NEWEST && world.oneIn(3)) {
+                burst();
+                faults.dieWithRedis();
+            }
         } else if (dice < 96) {
+            if (world.oneIn(3)) {
+                burst();
+                pause(world.oneIn(2) ? 0 : 4_000);
+            }
             faults.disturb();
         } else {
-            do {
+            for (int left = world.oneIn(7) ? 4 : 1; left > 0 && site.isServed(); left--) {
                 faults.replaceOwner(this::burst);
                 checkInterim();
-            } while (world.oneIn(5) && site.isServed());
+                if (left > 1) {
+                    burst();
+                    pause(100);
+                }
+            }
         }
     }
 
@@ -120,13 +139,15 @@ final class ShardSimulation {
         History stream = model.look(kind);
         int dice = world.random.nextInt(100);
         if (stream == null) {
-            awaitOrCrash(writers.create(kind));
+            awaitOrCrash(writers.create(kind), "create", 12);
         } else if (dice < 4 || (stream.finish != null && dice < 25)) {
-            awaitOrCrash(writers.delete(stream));
+            awaitOrCrash(writers.delete(stream), plan.inCluster() ? "bury" : "delete", 4);
         } else if (dice < 9) {
-            awaitOrCrash(writers.change(stream));
+            awaitOrCrash(writers.change(stream), "register", 4);
         } else if (kind == StreamKind.QUIET && !world.oneIn(3)) {
             pause(1_000);
+        } else if (dice < 12) {
+            writers.repeat(stream);
         } else if (dice < 55) {
             writers.append(stream);
         } else if (dice < 58) {
@@ -155,9 +176,14 @@ final class ShardSimulation {
         world.time.run(world.random.nextInt(10));
     }
 
-    private void awaitOrCrash(Future<?> response) throws IOException {
-        if (world.oneIn(7)) {
-            world.time.run(world.random.nextInt(world.oneIn(2) ? 15 : 300));
+    /** @param command the request's write to Redis, at which a kill may aim */
+    private void awaitOrCrash(Future<?> response, String command, int oneIn) throws IOException {
+        if (world.oneIn(oneIn)) {
+            if (world.oneIn(2)) {
+                world.runUntil(command, 300);
+            } else {
+                world.time.run(world.random.nextInt(world.oneIn(2) ? 15 : 300));
+            }
             faults.crash();
             checkInterim();
         } else {
@@ -169,6 +195,7 @@ final class ShardSimulation {
     private void checkInterim() {
         if (site.isInterim() && faults.isRedisWell() && !model.hasLostData()) {
             streams().forEach(consumers::list);
+            streams().forEach(writers::repeat);
             burst();
         }
     }

@@ -31,6 +31,7 @@ final class Site {
     private int directories;
     private long troubledUntilMs;
     private long startedMs;
+    private String claimAtStart = "";
 
     Owner owner;
     Path data;
@@ -117,6 +118,15 @@ final class Site {
         return !owner.shard().figures().interim().get().isEmpty();
     }
 
+    /** True if the tier still has the mark of an earlier stop, because the owner has never reached it. Health warns of that. */
+    boolean isUnknownToTier() {
+        return claimAtStart.endsWith("stopped") && claimAtStart.equals(newestClaim());
+    }
+
+    private String newestClaim() {
+        return String.valueOf(world.bucket.lowerKey("owner/a"));
+    }
+
     // ---- owners
 
     /** Lets time pass, and replaces an owner that has died, is fenced, or has prepared its successor. */
@@ -180,10 +190,11 @@ final class Site {
             world.time.run(Math.max(RESTART_MS_MIN, (troubledUntilMs - RECOVERY_MS - world.time.elapsedMs() + 1)));
         }
         doubtedUntilMs = 0;
+        claimAtStart = newestClaim();
         startedMs = world.time.elapsedMs();
         world.note("a start of " + (isInterim() ? "an interim owner" : plan.kind()));
         if (plan.losesPower()) {
-            owner.machine.watchForces();
+            owner.machine.watchForces(owner.shard().figures().ids()::highMs);
         }
     }
 

@@ -19,7 +19,7 @@ enum StreamKind {
 
     static final long PRUNED_MS = 3_600_000;
     static final long EXPIRES_MS = 20_000;
-    static final long FINISHES_MS = 8_000;
+    static final long FINISHES_MS = 14_000;
 
     final StreamName stream = new StreamName(name().toLowerCase(Locale.ROOT));
     final Map<String, Object> settings;

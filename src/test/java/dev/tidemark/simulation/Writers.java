@@ -28,6 +28,8 @@ final class Writers {
     /** A repeated request must come while its key is remembered. */
     private static final long REPEAT_MS_MAX = 600_000;
 
+    private static final int FLOOD_EVENTS = 1_300;
+
     /** One append, with all its attempts. */
     private static final class Request {
         History stream;
@@ -47,6 +49,7 @@ final class Writers {
     /** The last request of each stream that can be repeated. */
     private final Map<StreamKind, Request> repeatable = new TreeMap<>();
 
+    private final List<Request> withKeys = new ArrayList<>();
     private long numbers;
 
     Writers(World world, Site site, Model model) {
@@ -115,16 +118,11 @@ final class Writers {
     @CanIgnoreReturnValue
     Future<?> append(History stream) {
         Request last = repeatable.get(stream.kind);
-        boolean isRemembered = last != null
-                && last.stream.equals(stream)
-                && last.losses == model.losses()
-                && world.time.latestWallMs() < last.sentMs + REPEAT_MS_MAX
-                && !stream.mayBeGone
-                && stream.kind != StreamKind.EXPIRING;
+        boolean isRemembered = last != null && isRemembered(last, stream);
         if (isRemembered && (!last.isAcknowledged || world.oneIn(5))) {
             return send(last);
         }
-        Request request = newRequest(stream);
+        Request request = newRequest(stream, stream.kind == StreamKind.QUIET ? 1 : 1 + world.random.nextInt(4));
         if (world.oneIn(2)) {
             request.producer = isRemembered && last.producer.id() != null
                     ? new ProducerHeaders(
@@ -133,16 +131,41 @@ final class Writers {
                             ? new ProducerHeaders("p" + numbers, "0", "0", null)
                             : new ProducerHeaders(null, null, null, "k" + numbers);
             repeatable.put(stream.kind, request);
+            if (request.producer.key() != null) {
+                withKeys.add(request);
+            }
         }
         return send(request);
     }
 
-    private Request newRequest(History stream) {
+    /** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
+    void repeat(History stream) {
+        withKeys.stream()
+                .filter(request -> isRemembered(request, stream))
+                .findFirst()
+                .ifPresent(this::send);
+    }
+
+    private boolean isRemembered(Request request, History stream) {
+        return request.stream.equals(stream)
+                && request.losses == model.losses()
+                && world.time.latestWallMs() < request.sentMs + REPEAT_MS_MAX
+                && !stream.mayBeGone
+                && stream.kind != StreamKind.EXPIRING;
+    }
+
+    /** Appends more events than a start loads, so that the next owner must read and fold from Redis. */
+    Future<?> flood(History stream) {
+        world.count("floods");
+        return send(newRequest(stream, FLOOD_EVENTS));
+    }
+
+    private Request newRequest(History stream, int events) {
         Request request = new Request();
         request.stream = stream;
         request.sentMs = site.owner.machine.clock().wallMs();
         request.losses = model.losses();
-        for (int left = stream.kind == StreamKind.QUIET ? 0 : world.random.nextInt(4); left >= 0; left--) {
+        for (int i = 0; i < events; i++) {
             long number = ++numbers;
             String padding = stream.kind != StreamKind.LARGE
                     ? ""

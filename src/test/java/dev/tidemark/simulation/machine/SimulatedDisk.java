@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.id.StreamName;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -21,9 +22,11 @@ import java.util.stream.Stream;
 
 /**
  * The disk of one process, over real files. Fault model: the disk reports little free space; a force fails; a power loss takes any of the
- * sectors that were written to an archive's roll file since its last force. Other files and directories lose nothing.
+ * sectors that were written to an archive's roll file since its last force. So it does with the file of
+ * acknowledgements, as a whole. Other files and directories lose nothing.
  */
 final class SimulatedDisk extends Disk {
+    private static final String ACKNOWLEDGED = "acknowledged";
     private static final int SECTOR_BYTES = 512;
     /** Roll files are sparse. The events of a run lie in this first part. */
     private static final int WATCHED_BYTES = 512 << 10;
@@ -35,6 +38,7 @@ final class SimulatedDisk extends Disk {
     private final SimulatedMachine machine;
     private final Map<Object, Forced> forced = new HashMap<>();
     private boolean watches;
+    private byte[] acknowledged;
 
     SimulatedDisk(World world, SimulatedMachine machine) {
         this.world = world;
@@ -87,7 +91,18 @@ final class SimulatedDisk extends Disk {
         known.file.read(known.content.clear(), 0);
     }
 
+    void rememberAcknowledged(Path root) {
+        try {
+            acknowledged = Files.readAllBytes(root.resolve(ACKNOWLEDGED));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     void losePower(Path root) throws IOException {
+        if (watches && !world.oneIn(4)) {
+            Files.write(root.resolve(ACKNOWLEDGED), acknowledged);
+        }
         for (Path file : watches ? rollFiles(root) : List.<Path>of()) {
             Forced known = forced.get(keyOf(file));
             tear(file, known == null ? new byte[WATCHED_BYTES] : known.content.array());

@@ -24,11 +24,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.LongSupplier;
 
 /** The machine of one process. A kill comes between two tasks, or in the middle of one, just before a force or a write to the bucket. */
 public final class SimulatedMachine implements Machine {
     private final World world;
     private final Path data;
+    private final long bootId;
     private final Vertx vertx;
     private final Clock clock;
     private final MemoryPool memory;
@@ -42,6 +44,7 @@ public final class SimulatedMachine implements Machine {
     public SimulatedMachine(World world, Path data, long clientBytes, Limits limits) {
         this.world = world;
         this.data = data;
+        bootId = world.bootId;
         vertx = new SimulatedThreads(world.time, this::isAlive).newVertx().exceptionHandler(failure -> {
             if (alive) {
                 world.fail(failure);
@@ -106,9 +109,21 @@ public final class SimulatedMachine implements Machine {
         return SimulatedDisk.damageQueueEnd(remains(), text);
     }
 
-    /** From now on, a power loss takes writes that weren't forced. */
-    public void watchForces() throws IOException {
+    /**
+     * From now on, a power loss takes writes that weren't forced.
+     *
+     * @param reservedMs changes after each force of the file of acknowledgements, which doesn't pass the disk
+     */
+    public void watchForces(LongSupplier reservedMs) throws IOException {
         disk.watch(data);
+        long[] seenMs = {-1};
+        world.afterTask = () -> {
+            if (alive && seenMs[0] != reservedMs.getAsLong()) {
+                seenMs[0] = reservedMs.getAsLong();
+                disk.rememberAcknowledged(data);
+            }
+        };
+        world.afterTask.run();
     }
 
     // ---- for the shard
@@ -142,7 +157,7 @@ public final class SimulatedMachine implements Machine {
 
     @Override
     public long bootId() {
-        return world.bootId;
+        return bootId;
     }
 
     @Override

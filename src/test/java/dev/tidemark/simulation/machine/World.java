@@ -29,6 +29,7 @@ public final class World {
 
     private final Consumer<String> lines;
     private long digest;
+    Runnable afterTask = () -> {};
     /** Told of each command that Redis has executed, and of each write to the bucket. */
     Consumer<String> onWrite = write -> {};
 
@@ -98,6 +99,7 @@ public final class World {
     }
 
     private void look() {
+        afterTask.run();
         redis.takeTrace().forEach(command -> {
             trace("  redis " + command);
             onWrite.accept(command);
