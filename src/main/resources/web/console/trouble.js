@@ -45,6 +45,9 @@ async function look() {
 /** @param {() => void} then called after each look */
 export function watchTrouble(then) {
   const poll = new Poll(POLL_MS, look, then);
+  addEventListener('token', () => {
+    seen = 'unasked';
+  });
   for (const change of ['token', 'letters', 'visibilitychange']) {
     addEventListener(change, () => poll.now());
   }
