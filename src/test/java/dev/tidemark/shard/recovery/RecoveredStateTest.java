@@ -70,7 +70,8 @@ class RecoveredStateTest {
             "doubted", new Claims(7, 7, true, false),
             "whole", new Claims(7, 8, true, true));
 
-    private static final Map<String, Long> TIMES = Map.of("0", 0L, "H", HIGH_MS, "ahead", NOW_MS + 8_000, "now", NOW_MS + 5_000);
+    private static final Map<String, Long> TIMES =
+            Map.of("0", 0L, "H", HIGH_MS, "ahead", NOW_MS + 8_000, "now", NOW_MS + 5_000);
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
