@@ -6,6 +6,7 @@ import static dev.tidemark.archive.ArchiveContract.readAll;
 import static dev.tidemark.archive.Sample.DAY_MS;
 import static dev.tidemark.archive.Sample.at;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.check.ArchiveCheck;
@@ -14,6 +15,7 @@ import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
+import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
@@ -91,6 +93,10 @@ class PruningIT {
         ArchiveContract.fold(killed, Sample.run(DAY_MS, EACH + 1, EACH));
         assertEquals(Position.MAX, killed.prune(at(DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
         assertEquals(EACH, killed.events());
+        try (Archive next = new Archive(dir, Limits.DEFAULT)) {
+            assertFalse(next.look(StreamArchiveIT.RECORD));
+            assertEquals(List.of(), next.troubles().all());
+        }
         assertEquals(List.of(), damage(ArchiveCheck.of(dir, StreamArchiveIT.RECORD)));
     }
 
