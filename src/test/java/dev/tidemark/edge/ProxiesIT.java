@@ -1,5 +1,6 @@
 package dev.tidemark.edge;
 
+import io.vertx.core.Promise;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -172,7 +173,9 @@ class ProxiesIT {
 
         try (BrowserPage page = new BrowserPage("sessionStorage.setItem('tidemark.token', '" + token + "')")) {
             page.open(url + "/");
-            page.awaitText(prefix + "/audit");
+            page.awaitText(prefix + "/");
+            page.click(".folder [title='" + prefix + "/']");
+            page.awaitText("audit");
             assertEquals(false, page.value("document.body.innerText.includes('proxy')"));
             page.value("""
                     import('./tidemark.js').then(({ append, follow }) => {
