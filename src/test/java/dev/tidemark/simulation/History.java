@@ -29,6 +29,10 @@ final class History {
         long knownMs;
         boolean isRefused;
         boolean mayBeLost;
+        /** True if a repeat was under way when Redis lost the event, and with it the key. */
+        boolean isForgotten;
+
+        int attemptsUnderWay;
 
         Sent(long number, byte[] payload, List<Sent> batch) {
             this.number = number;
@@ -102,7 +106,13 @@ final class History {
         }
         world.check(there == null, "%s gives the id %s twice", id, at);
         world.check(!event.isRefused, "%s has the refused event %d", id, event.number);
-        world.check(event.id == null, "%s has event %d at %s and at %s", id, event.number, event.id, at);
+        world.check(
+                event.id == null || event.isForgotten,
+                "%s has event %d at %s and at %s",
+                id,
+                event.number,
+                event.id,
+                at);
         world.check(at.isAfter(settled) || event.mayBeLost, "%s gets %s below its final position %s", id, at, settled);
         world.check(finish == null || at.isBefore(finish) || mayHaveGap, "%s has %s after its finish", id, at);
         event.id = at;

@@ -187,6 +187,9 @@ final class Model {
                 stream.setting = stream.copiedSetting;
             }
         }
+        sent.values()
+                .forEach(events -> events.values()
+                        .forEach(event -> event.isForgotten |= event.mayBeLost && event.attemptsUnderWay > 0));
     }
 
     void damageYoungStreams() {

@@ -184,6 +184,8 @@ final class Writers {
     }
 
     private Future<?> send(Request request) {
+        request.events.forEach(
+                event -> event.attemptsUnderWay += request.producer.equals(ProducerHeaders.NONE) ? 0 : 1);
         Buffer body = Buffer.buffer();
         request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
         AppendRequest append = new AppendRequest(
@@ -206,6 +208,7 @@ final class Writers {
                 + (append.archived() ? ", archived" : "")
                 + (request.producer.equals(ProducerHeaders.NONE) ? "" : ", once");
         return site.send(what, backend -> backend.ingest().append(append))
+                .onComplete(done -> request.events.forEach(event -> event.attemptsUnderWay--))
                 .onSuccess(result -> acknowledged(request, result))
                 .onFailure(failure -> {
                     if (failure instanceof Problem problem) {
