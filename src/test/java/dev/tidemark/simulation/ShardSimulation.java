@@ -142,6 +142,8 @@ final class ShardSimulation {
             awaitOrCrash(writers.create(kind), "create", 12);
         } else if (dice < 4 || (stream.finish != null && dice < 25)) {
             awaitOrCrash(writers.delete(stream), plan.inCluster() ? "bury" : "delete", 4);
+        } else if (dice < 25 && plan.inCluster() && isIdle(kind)) {
+            awaitOrCrash(writers.change(stream), "register", 2);
         } else if (dice < 9) {
             awaitOrCrash(writers.change(stream), "register", 4);
         } else if (kind == StreamKind.QUIET && !world.oneIn(3)) {
@@ -161,6 +163,10 @@ final class ShardSimulation {
         } else {
             var unused = consumers.use(stream);
         }
+    }
+
+    private boolean isIdle(StreamKind kind) {
+        return site.owner.shard().streams().find(kind.stream).isIdle();
     }
 
     private Follower follower(History stream) {
