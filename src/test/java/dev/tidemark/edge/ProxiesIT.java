@@ -1,6 +1,5 @@
 package dev.tidemark.edge;
 
-import io.vertx.core.Promise;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
