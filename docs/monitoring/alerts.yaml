@@ -66,6 +66,15 @@ groups:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers are away or too slow, or it works through history. `tidemark groups show` names them."
 
+      - alert: TidemarkGroupStuck
+        expr: max by (stream, group) (tidemark_group_oldest_pending_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} of {{ $labels.stream }} has a pending event that is {{ $value | humanizeDuration }} old"
+          description: "A handler hangs or keeps failing, or no worker runs. `tidemark groups show` names the consumers that have pending events."
+
       - alert: TidemarkGroupDeadLetters
         expr: max by (stream, group) (tidemark_group_dead_events) > 0
         labels:

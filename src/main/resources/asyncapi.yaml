@@ -127,6 +127,7 @@ channels:
       extend: {$ref: '#/components/messages/extend'}
       reject: {$ref: '#/components/messages/reject'}
       retry: {$ref: '#/components/messages/retry'}
+      leave: {$ref: '#/components/messages/leave'}
 
 operations:
   follow:
@@ -174,6 +175,7 @@ operations:
       - $ref: '#/channels/consume/messages/extend'
       - $ref: '#/channels/consume/messages/reject'
       - $ref: '#/channels/consume/messages/retry'
+      - $ref: '#/channels/consume/messages/leave'
 
 components:
   messages:
@@ -350,6 +352,7 @@ components:
           generation: {type: string}
           settings: {type: object, description: As in `/openapi.yaml`.}
           consumer: {type: string}
+          verbs: {type: array, items: {type: string}, description: 'The messages that the client may send. With `leave`, a release takes `reason`, `untried` and `rest_untried`.'}
     consumer_gap:
       summary: The group has passed missing events. Only one of its consumers is told.
       payload:
@@ -379,8 +382,9 @@ components:
         additionalProperties: false
         properties:
           type: {const: settled}
-          verb: {type: string, enum: [ack, release, extend, reject, retry]}
+          verb: {type: string, enum: [ack, release, extend, reject, retry, leave]}
           count: {type: integer}
+          dead: {type: integer, description: Number of events that a release has made dead letters. Missing if none.}
           ignored: {type: array, items: {type: string}}
     ack:
       summary: The events are done.
@@ -401,6 +405,18 @@ components:
           type: {const: release}
           ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
           delay: {type: string, description: 'At most 7d. By default 1s, doubled with each delivery up to 5m.'}
+          reason: {type: string, maxLength: 200, description: 'The failure, which the event keeps as `last_failure`.'}
+          untried: {type: boolean, description: "No handler has got the events. They are due at once, and the delivery doesn't count."}
+          rest_untried: {type: boolean, description: All other events that the consumer holds go back untried.}
+    leave:
+      summary: The socket gets no more events. Those that it holds go back untried.
+      payload:
+        type: object
+        required: [type]
+        additionalProperties: false
+        properties:
+          type: {const: leave}
+          forget: {type: boolean, description: Also remove the name from the group's consumers.}
     extend:
       summary: Start `ack_wait` again.
       payload:

@@ -748,6 +748,7 @@ paths:
           description: Nothing is archived behind that event.
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '416': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -989,6 +990,35 @@ paths:
         content:
           application/json:
             schema: {$ref: '#/components/schemas/Release'}
+      responses:
+        '200':
+          description: The verb is applied.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Settled'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/streams/{stream}/groups/{group}/leave:
+    parameters:
+      - $ref: '#/components/parameters/stream'
+      - $ref: '#/components/parameters/group'
+    post:
+      operationId: group_leave
+      tags: [groups]
+      summary: Stop a consumer
+      description: |
+        Its waiting takes end, and all events that it holds go back untried. Needs `consume`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Leave'}
       responses:
         '200':
           description: The verb is applied.
@@ -1998,6 +2028,9 @@ components:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
           type: boolean
           examples: [false, true]
+        order_key:
+          description: The path of a key. At most one event of a key is held, and its events come in order. Missing if there is none.
+          type: string
         filter:
           description: Only events whose payload matches.
           type: [string, 'null']
@@ -2031,6 +2064,9 @@ components:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
           type: [boolean, 'null']
           examples: [false, true]
+        order_key:
+          description: The path of a key, as in filters, whose events are delivered in turn. Fixed at creation. Not with `ordered`.
+          type: [string, 'null']
         filter:
           description: Only events whose payload matches.
           type: [string, 'null']
@@ -2059,6 +2095,14 @@ components:
         behind_ms:
           description: Age of the oldest event above the position; 0 if there is none, and null if that isn't known.
           type: [integer, 'null']
+        oldest_pending_ms:
+          description: Age of the oldest pending event; 0 if there is none, and null if that isn't known.
+          type: [integer, 'null']
+          format: int64
+        waiting:
+          description: Pending events that wait for their key. Only with `order_key`.
+          type: integer
+          format: int64
         passed:
           description: All events that the position has passed. Events that a move skips aren't counted, and those that it repeats count again.
           type: integer
@@ -2158,6 +2202,17 @@ components:
         consumer: {$ref: '#/components/schemas/ConsumerName'}
         ids: {$ref: '#/components/schemas/EventIds'}
         delay: {type: string, description: 'At most 7d. By default 1s, doubled with each delivery up to 5m.'}
+        reason: {type: string, maxLength: 200, description: 'The failure, which the events keep as `last_failure`.'}
+        untried: {type: boolean, description: "No handler has got the events. They are due at once, and the delivery doesn't count."}
+        rest_untried: {type: boolean, description: All other events that the consumer holds go back untried.}
+
+    Leave:
+      type: object
+      required: [consumer]
+      additionalProperties: false
+      properties:
+        consumer: {$ref: '#/components/schemas/ConsumerName'}
+        forget: {type: boolean, description: Also remove the name from the group's consumers. Its failed events stay pending.}
 
     Extend:
       type: object
@@ -2199,6 +2254,10 @@ components:
         count:
           description: Number of events that the verb has applied to.
           type: integer
+        dead:
+          description: Number of events that a release has made dead letters. Missing if none.
+          type: integer
+          format: int64
         ignored:
           description: The other ids, such as those that another consumer holds by now.
           type: array
@@ -2217,13 +2276,14 @@ components:
             additionalProperties: false
             properties:
               id: {$ref: '#/components/schemas/EventId'}
-              state: {type: string, enum: [held, delayed, due, dead]}
+              state: {type: string, enum: [held, delayed, due, dead, waiting]}
               consumer: {type: string, description: The one that has got the event last.}
               deliveries: {$ref: '#/components/schemas/Count'}
               given: {type: integer, description: 'Time of that delivery, Unix milliseconds.'}
               idle_ms: {type: integer}
               due_in_ms: {type: [integer, 'null'], description: Null if the event doesn't become due by itself.}
               reason: {type: string, description: 'Only for a dead letter: the consumer''s words, `rejected` or `max_deliveries`.'}
+              last_failure: {type: string, description: The last `reason` of a release. Missing if there was none.}
         next: {$ref: '#/components/schemas/EventIdOrNull'}
 
     VerifyLine:

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * file         {"format":1,"name":"quakes","generation":"04Kq…","created":1764440000123,"deleted":false,…}
  * description  {"generation":"04Kq…","created":1764440000123,"stripes":1,…}
  * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
- *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0},"after_loss":1764430000456,"revision":3
+ *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0},"after_loss":1764430000456,
+ *              "events_format":7,"revision":3
  * </pre>
  *
  * An attribute that is null or 0 is left out.
@@ -122,6 +123,9 @@ public final class RecordText {
         if (record.afterLoss() != 0) {
             json.put("after_loss", record.afterLoss());
         }
+        if (record.eventsFormat() != 0) {
+            json.put("events_format", record.eventsFormat());
+        }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
 
@@ -144,7 +148,8 @@ public final class RecordText {
                 ends == null ? null : keyEnds(ends),
                 member == null ? null : membership(member),
                 life == null ? null : new StreamRecord.Life(life.getLong("from", 0L), life.getLong("key_gone", 0L)),
-                json.getLong("after_loss", 0L));
+                json.getLong("after_loss", 0L),
+                json.getInteger("events_format", 0));
     }
 
     private static JsonObject json(Membership member) {

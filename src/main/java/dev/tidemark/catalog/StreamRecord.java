@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param life null until the stream gets a lifetime, or is about to be finished
  * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss
  *     took nothing of this stream. Times couldn't prove that, because clocks and ids may be ahead
+ * @param eventsFormat the {@link StoredFormat} that the events of a journal need; 0 if any server with groups reads them
  */
 public record StreamRecord(
         StreamId id,
@@ -44,7 +45,8 @@ public record StreamRecord(
         @Nullable KeyEnds keyEnds,
         @Nullable Membership membership,
         @Nullable Life life,
-        long afterLoss) {
+        long afterLoss,
+        int eventsFormat) {
     public StreamRecord {
         settings = Map.copyOf(settings);
     }
@@ -76,7 +78,7 @@ public record StreamRecord(
             long revision,
             @Nullable KeyEnds keyEnds,
             @Nullable Membership membership) {
-        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0);
+        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0, 0);
     }
 
     /** A record that was never changed. */
@@ -97,7 +99,7 @@ public record StreamRecord(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
         Life next = anew ? new Life(Math.max(nowMs, lifeFromMs()), keyGoneMs()) : life;
         return new StreamRecord(
-                id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss);
+                id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss, eventsFormat);
     }
 
     /** The next revision, with another life; this one if it is the same. */
@@ -105,7 +107,35 @@ public record StreamRecord(
         return next.equals(life)
                 ? this
                 : new StreamRecord(
-                        id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, membership, next, afterLoss);
+                        id,
+                        settings,
+                        createdMs,
+                        deleted,
+                        adoption,
+                        revision + 1,
+                        keyEnds,
+                        membership,
+                        next,
+                        afterLoss,
+                        eventsFormat);
+    }
+
+    /** The next revision, whose events may have a newer format; this one if they may already. */
+    public StreamRecord withEventsFormat(int format) {
+        return format <= eventsFormat
+                ? this
+                : new StreamRecord(
+                        id,
+                        settings,
+                        createdMs,
+                        deleted,
+                        adoption,
+                        revision + 1,
+                        keyEnds,
+                        membership,
+                        life,
+                        afterLoss,
+                        format);
     }
 
     /** The time before which no lifetime begins, Unix milliseconds. */
@@ -124,7 +154,17 @@ public record StreamRecord(
         return ends.equals(keyEnds)
                 ? this
                 : new StreamRecord(
-                        id, settings, createdMs, deleted, adoption, revision + 1, ends, membership, life, afterLoss);
+                        id,
+                        settings,
+                        createdMs,
+                        deleted,
+                        adoption,
+                        revision + 1,
+                        ends,
+                        membership,
+                        life,
+                        afterLoss,
+                        eventsFormat);
     }
 
     /** The next revision of a spread stream's head, in another state; this one if it has that state. */
@@ -133,7 +173,17 @@ public record StreamRecord(
         return next.equals(membership)
                 ? this
                 : new StreamRecord(
-                        id, settings, createdMs, deleted, adoption, revision + 1, keyEnds, next, life, afterLoss);
+                        id,
+                        settings,
+                        createdMs,
+                        deleted,
+                        adoption,
+                        revision + 1,
+                        keyEnds,
+                        next,
+                        life,
+                        afterLoss,
+                        eventsFormat);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
@@ -149,13 +199,14 @@ public record StreamRecord(
                 keyEnds,
                 null,
                 ended,
-                afterLoss);
+                afterLoss,
+                eventsFormat);
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
     StreamRecord renewed(Generation next, long nowMs, long lastLoss) {
         return new StreamRecord(
-                new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null, null, lastLoss);
+                new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null, null, lastLoss, 0);
     }
 
     /** The record that takes this one's place when the stream is deleted. */
@@ -186,6 +237,6 @@ public record StreamRecord(
             return StoredFormat.SHARED_QUEUE;
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
-        return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(least, Math::max);
+        return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);
     }
 }

@@ -25,11 +25,14 @@ public final class StoredFormat {
     /** The format that brought the queue that young streams share. */
     public static final int SHARED_QUEUE = 6;
 
+    /** The format that brought groups with {@code order_key}, or with {@code has_text} in their filter. */
+    public static final int ORDER_KEYS = 7;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return SHARED_QUEUE;
+        return ORDER_KEYS;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param read number of the stream's events up to the position; null like {@code behind}
  * @param consumers by name; empty in a list of groups
  * @param trouble why takes give nothing new, in words; empty if nothing is wrong
+ * @param oldestPendingMs age of the lowest pending event; 0 if there is none, and null if that isn't known
+ * @param waiting null unless the group has {@code order_key}
  */
 public record GroupInfo(
         GroupId id,
@@ -31,7 +33,20 @@ public record GroupInfo(
         @Nullable Long read,
         int consumerCount,
         List<Consumer> consumers,
-        String trouble) {
+        String trouble,
+        @Nullable Long oldestPendingMs,
+        @Nullable Waiting waiting) {
+
+    /**
+     * The pending events that have never been delivered.
+     *
+     * @param firstOther the lowest id of the other pending events; zero if there is none, and in a list of groups. The same goes for {@code lastOther}
+     */
+    public record Waiting(long count, Position firstOther, Position lastOther) {}
+
+    public long waitingCount() {
+        return waiting == null ? 0 : waiting.count;
+    }
 
     /** @param idleMs time since its last call */
     public record Consumer(String name, long pending, long idleMs) {}

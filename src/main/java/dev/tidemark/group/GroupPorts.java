@@ -13,7 +13,7 @@ import dev.tidemark.runtime.MemoryUse;
  */
 public record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
 
-    /** Number of pending and dead events in the loaded groups of the process. */
+    /** Number of pending and dead events in the loaded groups of the process. One with a key or a failure counts for more, by its heap. */
     public long kept() {
         return memory.bytes(MemoryUse.PENDING) / GroupLimits.KEPT_BYTES;
     }

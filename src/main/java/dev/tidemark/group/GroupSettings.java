@@ -1,6 +1,8 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import java.util.LinkedHashMap;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param pendingMax no new events are given while so many are pending
  * @param ordered true for one holder at a time
  * @param filter null for all events; fixed at creation
+ * @param orderKey the path of the key whose events go in turn; null for none; fixed at creation
  */
 public record GroupSettings(
         long ackWaitMs,
@@ -22,9 +25,10 @@ public record GroupSettings(
         int pendingMax,
         boolean ordered,
         @Nullable String filter,
-        boolean stopsAtGap) {
+        boolean stopsAtGap,
+        @Nullable String orderKey) {
 
-    public static final GroupSettings DEFAULT = new GroupSettings(30_000, 10, 1_000, false, null, false);
+    public static final GroupSettings DEFAULT = new GroupSettings(30_000, 10, 1_000, false, null, false, null);
 
     /** The settings with which a group behaves as in Redis. */
     public static final Map<String, @Nullable Object> OF_REDIS =
@@ -32,6 +36,22 @@ public record GroupSettings(
 
     private static final String NONE = "none";
     private static final long DELIVERIES_MAX = 1_000_000;
+
+    /** @throws Problem bad request, if the settings contradict each other */
+    public GroupSettings {
+        if (ordered && orderKey != null) {
+            throw Problem.badParameter(
+                    KeyPath.SETTING,
+                    "order_key and ordered exclude each other; use order_key for order within each key, or ordered for one order of all events");
+        }
+    }
+
+    /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
+    public int storedFormat() {
+        return orderKey != null || (filter != null && Filter.parse(filter).usesHasText())
+                ? StoredFormat.ORDER_KEYS
+                : StoredFormat.GROUPS;
+    }
 
     /**
      * These settings with some replaced.
@@ -41,6 +61,7 @@ public record GroupSettings(
      */
     public GroupSettings with(Map<String, @Nullable Object> changes) {
         Map<String, @Nullable Object> all = written();
+        all.put(KeyPath.SETTING, orderKey);
         Map<String, @Nullable Object> defaults = DEFAULT.written();
         changes.forEach((key, value) -> {
             if (!all.containsKey(key)) {
@@ -59,7 +80,8 @@ public record GroupSettings(
                 (int) count(all, "max_pending", GroupLimits.KEPT_MAX, ""),
                 isSecond(all, "ordered", "false", "true"),
                 filter(all.get("filter")),
-                isSecond(all, "on_gap", "continue", "stop"));
+                isSecond(all, "on_gap", "continue", "stop"),
+                orderKey(all.get(KeyPath.SETTING)));
     }
 
     /** All settings as users write them. */
@@ -71,6 +93,10 @@ public record GroupSettings(
         written.put("ordered", ordered);
         written.put("filter", filter);
         written.put("on_gap", stopsAtGap ? "stop" : "continue");
+        // Older servers take an unknown setting in a journal for damage.
+        if (orderKey != null) {
+            written.put(KeyPath.SETTING, orderKey);
+        }
         return written;
     }
 
@@ -108,7 +134,14 @@ public record GroupSettings(
         if (written != null && !(written instanceof String)) {
             throw wrong("filter", written.toString(), "the text of a filter, or null");
         }
-        return written == null ? null : Filter.parse((String) written).storedText();
+        return written == null ? null : Filter.parse((String) written).text();
+    }
+
+    private static @Nullable String orderKey(@Nullable Object written) {
+        if (written != null && !(written instanceof String)) {
+            throw wrong(KeyPath.SETTING, written.toString(), "a path such as @.user.id, or null");
+        }
+        return written == null ? null : KeyPath.parse((String) written).text();
     }
 
     private static Problem wrong(String key, String text, String allowed) {

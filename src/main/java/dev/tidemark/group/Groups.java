@@ -82,6 +82,7 @@ public interface Groups {
     /**
      * @param count number of events that the verb has applied to
      * @param ignored the other ids, in the order of the request
+     * @param dead number of events that a release has made dead letters
      */
-    record Settled(int count, List<Position> ignored) {}
+    record Settled(int count, List<Position> ignored, int dead) {}
 }

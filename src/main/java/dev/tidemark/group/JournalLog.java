@@ -16,6 +16,9 @@ public interface JournalLog {
 
     Future<Reads.Scan> newestFirst();
 
+    /** Comes before the first record of a {@link dev.tidemark.event.StoredFormat}. Shuts older servers out, also from backups. */
+    Future<Void> mark(int format);
+
     /** Stores all records or none, if the journal still ends at {@code end}. Gives their ids. */
     Future<List<Position>> append(List<byte[]> records, Position end);
 

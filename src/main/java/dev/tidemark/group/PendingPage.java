@@ -16,6 +16,7 @@ public record PendingPage(Generation generation, List<Event> events, boolean mor
      * @param givenMs time of that delivery, Unix milliseconds
      * @param dueInMs time until the event is due; 0 if it is, and -1 if it never will be
      * @param reason why the event is dead: the consumer's words, {@code rejected} or {@code max_deliveries}; else empty
+     * @param failure the last reason that came with a release; empty if none has
      */
     public record Event(
             Position id,
@@ -25,5 +26,6 @@ public record PendingPage(Generation generation, List<Event> events, boolean mor
             long givenMs,
             long idleMs,
             long dueInMs,
-            String reason) {}
+            String reason,
+            String failure) {}
 }

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumer null for all
  * @param idleMsMin leaves out events that were given less long ago
  * @param limit at most {@link GroupLimits#KEPT_MAX}
+ * @param withWaiting false leaves out the events in {@link State#WAITING}
  */
 public record PendingQuery(
         boolean dead,
@@ -18,7 +19,14 @@ public record PendingQuery(
         Position through,
         @Nullable String consumer,
         long idleMsMin,
-        int limit) {
+        int limit,
+        boolean withWaiting) {
+
+    /** A request for events that have been delivered. */
+    public PendingQuery(
+            boolean dead, Position from, Position through, @Nullable String consumer, long idleMsMin, int limit) {
+        this(dead, from, through, consumer, idleMsMin, limit, false);
+    }
 
     public PendingQuery {
         GroupLimits.checkRange("limit", limit, 0, GroupLimits.KEPT_MAX, "");

@@ -11,14 +11,33 @@ import org.jspecify.annotations.Nullable;
  * @param consumer may be empty unless the verb is only for the holder
  * @param ids null stands for all dead events, and only goes with {@link Verb#RETRY}
  * @param delayMs for a release; null for a delay that grows with each delivery
- * @param reason for a rejection; may be empty
+ * @param reason for a rejection, or the failure behind a release; may be empty
+ * @param untried for a release: true if no handler has got the events, so that their delivery doesn't count
+ * @param rest for a release
  */
 public record Settle(
         Verb verb,
         String consumer,
         @Nullable List<Position> ids,
         @Nullable Long delayMs,
-        String reason) {
+        String reason,
+        boolean untried,
+        Rest rest) {
+
+    /** The fate of the other events that the consumer holds. */
+    public enum Rest {
+        STAYS,
+        /** They are due at once, and their delivery doesn't count. */
+        UNTRIED,
+        /** The same, and the consumer's waiting takes end. */
+        LEAVES,
+        /** The same, and the group forgets the consumer's name. */
+        LEAVES_FOR_GOOD;
+
+        public boolean leaves() {
+            return this == LEAVES || this == LEAVES_FOR_GOOD;
+        }
+    }
 
     public enum Verb {
         /** Forgets pending or dead events, whoever holds them. */
@@ -53,6 +72,15 @@ public record Settle(
                     "reason may have at most " + GroupLimits.NAME_BYTES_MAX
                             + " bytes of UTF-8, without control characters");
         }
+    }
+
+    public Settle(Verb verb, String consumer, @Nullable List<Position> ids, @Nullable Long delayMs, String reason) {
+        this(verb, consumer, ids, delayMs, reason, false, Rest.STAYS);
+    }
+
+    /** A release of events that no handler has got. */
+    public static Settle untried(String consumer, List<Position> ids, Rest rest) {
+        return new Settle(Verb.RELEASE, consumer, ids, 0L, "", true, rest);
     }
 
     public static Settle of(Verb verb, String consumer, @Nullable List<Position> ids) {

@@ -2,7 +2,7 @@ package dev.tidemark.group;
 
 import java.util.Locale;
 
-/** The state of an event that a group has given out, and that isn't acknowledged. All but the dead ones are pending. */
+/** The state of an event that a group has passed, and that isn't acknowledged. All but the dead ones are pending. */
 public enum State {
     /** A consumer works on it. */
     HELD,
@@ -10,7 +10,9 @@ public enum State {
     DELAYED,
     /** The next take gets it. */
     DUE,
-    DEAD;
+    DEAD,
+    /** In a group with {@code order_key}: it has never been delivered. */
+    WAITING;
 
     public String text() {
         return name().toLowerCase(Locale.ROOT);

@@ -108,6 +108,7 @@ final class Routes {
         plain("group_delete", Right.ADMIN, GROUP, ofGroup(groups::delete), HttpMethod.DELETE);
         plain("group_take", Right.CONSUME, GROUP + "/take", ofGroup(consumers::take), HttpMethod.POST);
         plain("group_move", Right.ADMIN, GROUP + "/move", ofGroup(groups::move), HttpMethod.POST);
+        plain("group_leave", Right.CONSUME, GROUP + "/leave", ofGroup(groups::leave), HttpMethod.POST);
         for (Verb verb : Verb.values()) {
             String name = GroupRequest.nameOf(verb);
             plain(

@@ -63,6 +63,13 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
+    /** Notes in the record of a journal that its events may have a format from now on. */
+    public Future<Void> mark(KeeperStream journal, int format) {
+        return journal.entry.record().storedFormat() >= format
+                ? Future.succeededFuture()
+                : streams.catalog.revise(journal.entry, record -> record.withEventsFormat(format));
+    }
+
     /** Deletes the journal of a stream that was just deleted. Never fails: {@link #deleteStrays} tries again. */
     Future<Void> follow(KeeperStream deleted) {
         return deleteOf(deleted.name()).otherwise(failure -> {

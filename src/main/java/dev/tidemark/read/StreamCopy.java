@@ -5,8 +5,10 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.SegmentPacker;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +68,15 @@ public final class StreamCopy {
         return this;
     }
 
-    private Supplier<byte[]> pieces() {
+    private Supplier<byte[]> pieces() throws IOException {
+        int needed = source.stream().name().isJournal() ? FormatMark.neededFor(copy.record()) : 1;
+        if (needed > Math.max(format, StoredFormat.GROUPS)) {
+            // That client wouldn't mark its backup, and an older server would take the journal for damaged.
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "the groups of this stream have format " + needed + ", and this backup command reads formats up to "
+                            + format + "; use the command of the server's version");
+        }
         boolean plain = format < StoredFormat.BLOCKS;
         if (plain) {
             copy.withoutBlocks();

@@ -89,6 +89,11 @@ final class ShardJournals implements GroupStore {
         }
 
         @Override
+        public Future<Void> mark(int format) {
+            return directory.mark(journal, format);
+        }
+
+        @Override
         public boolean exists() {
             return !journal.isDeleted();
         }

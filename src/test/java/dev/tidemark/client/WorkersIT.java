@@ -284,7 +284,7 @@ class WorkersIT {
             assertEquals(
                     1, group.settle("reject", "a", group.take("a", 1, "5s"), "").getInteger("count"));
             assertEquals(List.of("g: 1 dead letter is discarded"), said("groups", "discard", "managed", "g", id));
-            assertFails(2, "can't use has_text", run("groups", "create", "managed", "h", "filter=has_text(@, 'a')"));
+            assertFails(2, "a key is one path", run("groups", "create", "managed", "h", "order_key=account"));
             assertEquals(List.of("g: deleted"), said("groups", "delete", "managed", "g"));
             assertFails(1, "has no group 'g'", run("groups", "set", "managed", "g", "ack_wait=1s"));
             assertEquals(201, group.put("").status());

@@ -53,16 +53,27 @@ final class GroupSimulation {
 
     private final boolean losesEvents;
     private final boolean losesRecords;
+
+    /** The number of different keys; 0 if the groups have no {@code order_key}. */
+    private final int keys;
+
+    private final Map<Position, Object> keysById = new HashMap<>();
+    private final KeyRule rule = new KeyRule(keysById::get);
+    private final KeyWatch watch = new KeyWatch(rule);
     private Throwable broken;
     private long tickets;
     int deliveries;
 
-    GroupSimulation(long seed, GroupMutant mutant) {
+    GroupSimulation(long seed, GroupMutant mutant, boolean withKeys) {
         this.mutant = mutant;
         journal.trace = trace::add;
         random = new Random(new SplittableRandom(seed).nextLong());
         losesEvents = random.nextInt(3) == 0;
         losesRecords = random.nextInt(3) == 0;
+        keys = withKeys ? pick(List.of(1, 2, 3, 6, 30)) : 0;
+        if (withKeys) {
+            journal.watch = watch::see;
+        }
     }
 
     private GroupProcess owner() {
@@ -82,7 +93,8 @@ final class GroupSimulation {
         written.put("ack_wait", pick(List.of("200ms", "2s", "30s", "none")));
         written.put("max_deliveries", pick(List.of("1", "2", "4", "10", "none")));
         written.put("max_pending", pick(List.of(1, 5, 1_000, 1_000)));
-        written.put("ordered", random.nextInt(4) == 0);
+        written.put("ordered", keys == 0 && random.nextInt(4) == 0);
+        written.put("order_key", keys == 0 ? null : "@.key");
         written.put("filter", random.nextInt(3) == 0 ? "@.kind != 0" : null);
         GroupHistory group =
                 new GroupHistory(new GroupId(world.name(), name), GroupSettings.DEFAULT.with(written), world, ticks);
@@ -125,6 +137,7 @@ final class GroupSimulation {
     }
 
     private void check() {
+        assertEquals(List.of(), watch.findings);
         if (broken != null) {
             throw new AssertionError(broken.getMessage(), broken);
         }
@@ -157,7 +170,9 @@ final class GroupSimulation {
         world.nextMs(1 + random.nextInt(2));
         for (int i = 1 + random.nextInt(6); i > 0; i--) {
             int n = world.all.size() + 1;
-            world.append(("{\"n\":" + n + ",\"kind\":" + n % 3 + "}").getBytes(StandardCharsets.UTF_8), 0);
+            String key = keys == 0 ? "" : ",\"key\":" + random.nextInt(keys);
+            world.append(("{\"n\":" + n + ",\"kind\":" + n % 3 + key + "}").getBytes(StandardCharsets.UTF_8), 0);
+            keysById.put(world.all.get(n - 1).id(), key);
         }
     }
 
@@ -366,6 +381,9 @@ final class GroupSimulation {
                 calm();
                 kill();
                 audit(group);
+                if (keys > 0) {
+                    awaitFreeKey(group);
+                }
             }
             default ->
                 call(
@@ -373,6 +391,36 @@ final class GroupSimulation {
                         at -> at.show(group.id),
                         info -> assertEquals(0, info.mismatches(), "the group's own account"),
                         () -> {});
+        }
+    }
+
+    /** A take waits only while nothing may be delivered, as events come and are acknowledged. */
+    private void awaitFreeKey(GroupHistory group) {
+        Groups at = owner().groups;
+        Take take = new Take("a", 3, Long.MAX_VALUE, 30_000, List.of(), Take.Mode.PLAIN, ++tickets);
+        call("waiting " + take, same -> at.take(group.id, take), group.takes(take), () -> {});
+        for (int round = 0; round < 5; round++) {
+            world.drain();
+            if (calls.isEmpty()) {
+                return;
+            }
+            var pending = KeyRule.states(now(at.pending(
+                    group.id, new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 100_000, true))));
+            Position position = now(at.show(group.id)).position();
+            assertEquals(List.of(), rule.free(pending, position), "a take waits beside free events");
+            world.all.stream()
+                    .filter(event -> event.id().isAfter(position) && group.matches(event) && !world.isGone(event))
+                    .findFirst()
+                    .ifPresent(next -> assertTrue(
+                            pending.headMap(position, true).size() >= group.settings.pendingMax()
+                                    || pending.subMap(position, false, next.id(), true)
+                                            .containsValue(State.HELD),
+                            "a take waits before " + next.id()));
+            if (random.nextBoolean()) {
+                append();
+            } else {
+                settle(group, Settle.Verb.ACK);
+            }
         }
     }
 
@@ -385,7 +433,7 @@ final class GroupSimulation {
             GroupInfo before = now(at.show(group.id));
             Set<Position> kept = new HashSet<>();
             for (boolean dead : List.of(false, true)) {
-                now(at.pending(group.id, new PendingQuery(dead, Position.ZERO, Position.MAX, null, 0, 100_000)))
+                now(at.pending(group.id, new PendingQuery(dead, Position.ZERO, Position.MAX, null, 0, 100_000, true)))
                         .events()
                         .forEach(event -> kept.add(event.id()));
             }
@@ -410,6 +458,7 @@ final class GroupSimulation {
         groups.forEach(this::audit);
         groups.forEach(this::workOff);
         groups.forEach(this::wake);
+        check();
         world.elapse(40_000).drain().elapse(40_000).drain();
         assertEquals(0, owner().timers, "an idle group has a timer");
         assertEquals(0, owner().memory.bytes(MemoryUse.PENDING), "events count as kept");
@@ -443,13 +492,17 @@ final class GroupSimulation {
     private void wake(GroupHistory group) {
         Groups at = owner().groups;
         now(at.move(group.id, Start.LATEST));
-        Future<Taken> waiting =
-                at.take(group.id, new Take("z", 9, 9_999, 30_000, List.of(), Take.Mode.NO_ACK, ++tickets));
+        Future<Taken> waiting = at.take(
+                group.id,
+                new Take("z", 9, 9_999, 30_000, List.of(), keys == 0 ? Take.Mode.NO_ACK : Take.Mode.PLAIN, ++tickets));
         world.drain();
         assertFalse(waiting.isComplete(), "a take doesn't wait");
         append();
         append();
         world.drain();
         assertTrue(waiting.succeeded() && !waiting.result().events().isEmpty(), "a waiting take isn't woken");
+        if (keys > 0) {
+            now(at.delete(group.id));
+        }
     }
 }

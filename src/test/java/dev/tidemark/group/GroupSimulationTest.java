@@ -19,7 +19,11 @@ class GroupSimulationTest {
     private static final int STEPS = 250;
 
     private static GroupSimulation run(long seed, GroupMutant mutant) {
-        GroupSimulation simulation = new GroupSimulation(seed, mutant);
+        return run(seed, mutant, false);
+    }
+
+    private static GroupSimulation run(long seed, GroupMutant mutant, boolean withKeys) {
+        GroupSimulation simulation = new GroupSimulation(seed, mutant, withKeys);
         try {
             simulation.run(STEPS);
         } catch (AssertionError | RuntimeException e) {
@@ -50,6 +54,15 @@ class GroupSimulationTest {
                 .sum();
         System.out.println("groups, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + deliveries + " deliveries");
         assertTrue(SEEDS == 1 || deliveries > 10L * SEEDS);
+    }
+
+    @Test
+    void keysStayInOrder() {
+        long deliveries = LongStream.range(FIRST, FIRST + SEEDS)
+                .map(seed -> run(seed, GroupMutant.NONE, true).deliveries)
+                .sum();
+        System.out.println("keys, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + deliveries + " deliveries");
+        assertTrue(SEEDS == 1 || deliveries > 5L * SEEDS);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.tidemark.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.Slice;
@@ -70,8 +71,21 @@ abstract class OneGroup {
     }
 
     int settle(Settle.Verb verb, String consumer, int... ordinals) {
-        List<Position> ids = IntStream.of(ordinals).mapToObj(world::position).toList();
-        return now(groups.settle(id, Settle.of(verb, consumer, ids))).count();
+        return now(groups.settle(id, Settle.of(verb, consumer, ids(ordinals)))).count();
+    }
+
+    List<Position> ids(int... ordinals) {
+        return IntStream.of(ordinals).mapToObj(world::position).toList();
+    }
+
+    List<PendingPage.Event> pending(boolean dead) {
+        return now(groups.pending(id, new PendingQuery(dead, Position.ZERO, Position.MAX, null, 0, 100, true)))
+                .events();
+    }
+
+    /** Appends an event for each letter, which is its {@code @.key}. */
+    void append(String keys) {
+        keys.chars().forEach(key -> world.append(("{\"key\":\"" + (char) key + "\"}").getBytes(UTF_8), 0));
     }
 
     GroupInfo show() {

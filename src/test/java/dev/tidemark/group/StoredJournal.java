@@ -27,6 +27,7 @@ final class StoredJournal {
     final TreeMap<Position, byte[]> records = new TreeMap<>();
     private final List<Gap> gaps = new ArrayList<>();
     boolean exists;
+    int format;
     Position end = Position.ZERO;
 
     /** The position up to which a loss of Redis takes nothing. */
@@ -37,6 +38,7 @@ final class StoredJournal {
 
     Consumer<String> trace = line -> {};
 
+    Consumer<byte[]> watch = record -> {};
     private long count;
 
     List<Position> add(List<byte[]> more) {
@@ -45,6 +47,7 @@ final class StoredJournal {
             end = new Position(World.START_MS + ++count, 0);
             records.put(end, record);
             ids.add(end);
+            watch.accept(record);
             trace.accept("  " + end + " " + new String(record, java.nio.charset.StandardCharsets.UTF_8));
         }
         return ids;

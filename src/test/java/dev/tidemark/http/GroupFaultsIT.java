@@ -55,7 +55,9 @@ class GroupFaultsIT {
                 null,
                 0,
                 List.of(),
-                "");
+                "",
+                0L,
+                null);
     }
 
     private JsonObject audit(Consumer<ScriptedGroups.Call> list) throws Exception {
@@ -117,9 +119,9 @@ class GroupFaultsIT {
 
             var unused = socket.send(ACK).send(ACK.replace("ack", "extend"));
             ScriptedGroups.Call ack = groups.next("settle");
-            groups.next("settle").answer().complete(new Groups.Settled(1, List.of()));
+            groups.next("settle").answer().complete(new Groups.Settled(1, List.of(), 0));
             ack.answer().fail(away());
-            groups.next("settle").answer().complete(new Groups.Settled(1, List.of()));
+            groups.next("settle").answer().complete(new Groups.Settled(1, List.of(), 0));
 
             assertEquals("ack", socket.message().getString("verb"));
             assertEquals("extend", socket.message().getString("verb"));

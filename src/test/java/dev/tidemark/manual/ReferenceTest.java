@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.CommandTree;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
@@ -199,7 +200,7 @@ class ReferenceTest {
     @Test
     void groupsHaveTheirDefaultsAndLimits() {
         Page page = Page.of("docs/groups.md");
-        List<String> defaults = new ArrayList<>(List.of("after earliest"));
+        List<String> defaults = new ArrayList<>(List.of("after earliest", KeyPath.SETTING + " "));
         GroupSettings.DEFAULT
                 .written()
                 .forEach((name, value) -> defaults.add(name + " " + (value == null ? "" : value)));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -14,18 +15,22 @@ import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIf;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -141,6 +146,54 @@ class OlderServerIT extends NewerFormatContract {
             } finally {
                 old.destroyForcibly();
             }
+        }
+    }
+
+    boolean lacksOrderKeys() {
+        return format() < StoredFormat.ORDER_KEYS;
+    }
+
+    @Test
+    @EnabledIf("lacksOrderKeys")
+    void placesWithOrderKeysAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(OrderKeyFormatIT.SAMPLE, "copy with groups");
+    }
+
+    @Test
+    @EnabledIf("lacksOrderKeys")
+    @DisabledIf("isFirstRelease")
+    void groupsWithoutKeysGoBackAndForthAndNoneGetsAKeyWhileSuchANodeLives() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            Set<Integer> refusals = new TreeSet<>();
+            Map<GroupAt, JsonObject> states = new HashMap<>();
+            for (String stream : STREAMS) {
+                present.api().append(stream, List.of("0", "1", "2", "3", "4", "5"));
+                refusals.add(new GroupAt(present.api(), stream, "keyed")
+                        .put("{\"order_key\":\"@\"}")
+                        .status());
+                GroupAt group = new GroupAt(present.api(), stream, "billing").begun();
+                group.post(
+                        "release",
+                        JsonObject.of(
+                                "consumer",
+                                "worker",
+                                "ids",
+                                Api.ids(group.take(1)),
+                                "reason",
+                                "no funds",
+                                "delay",
+                                "0s"));
+                states.put(group.on(old.api()), group.state());
+            }
+            assertEquals(Set.of(400, 409), refusals);
+            present.terminate();
+            states.forEach((group, state) -> {
+                assertEquals(state, group.state());
+                assertEquals(List.of(4, 5), group.rest());
+            });
         }
     }
 

@@ -58,7 +58,8 @@ final class Recorder {
                 new BlockFormatIT(),
                 new GroupFormatIT(),
                 new LifetimeFormatIT(),
-                new YoungFormatIT())) {
+                new YoungFormatIT(),
+                new OrderKeyFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

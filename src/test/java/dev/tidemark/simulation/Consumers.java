@@ -19,10 +19,11 @@ import java.util.TreeSet;
 /** The clients of groups. A group delivers each event until it is acknowledged or rejected, and never after that. */
 record Consumers(World world, Site site, Model model) {
     private static final int DRAINED_AT_ONCE = 500;
+    private static final String KEYED = "keyed";
 
     /** Creates one of a stream's groups, deletes it, or works in it. */
     Future<?> use(History stream) {
-        String name = world.oneOf(List.of("all", "stopping", "stopping", "filtered"));
+        String name = world.oneOf(List.of("all", "stopping", "stopping", "filtered", KEYED, KEYED));
         GroupHistory group = stream.groups.computeIfAbsent(
                 name,
                 none -> new GroupHistory(
@@ -34,6 +35,10 @@ record Consumers(World world, Site site, Model model) {
             Future<?> change = world.oneIn(3) ? delete(group) : retry(group);
             site.owner.await("a group's change", change);
             return change;
+        }
+        if (name.equals(KEYED)) {
+            new KeyedWork(world, site, stream, group).run();
+            return Future.succeededFuture();
         }
         Settle.Verb verb = world.oneOf(List.of(
                 Settle.Verb.ACK,
@@ -49,6 +54,7 @@ record Consumers(World world, Site site, Model model) {
         Map<String, Object> settings = new TreeMap<>(
                 Map.of("ack_wait", "1s", "max_deliveries", "none", "on_gap", group.stopsAtGap ? "stop" : "continue"));
         settings.put("filter", group.filters ? History.FILTER : null);
+        settings.put("order_key", group.id.name().equals(KEYED) ? "@.key" : null);
         boolean mustBeNew = group.isDeleted || group.round == 0;
         group.isDeleted = false;
         group.round++;
@@ -196,6 +202,10 @@ record Consumers(World world, Site site, Model model) {
 
     /** Works a group off while nothing fails. Each event must have come by then, or its gap. */
     void drain(History stream, GroupHistory group) {
+        if (group.id.name().equals(KEYED) && stream.events.size() > DRAINED_AT_ONCE) {
+            // A flood of three keys would need thousands of takes.
+            return;
+        }
         site.owner.await("a retry", retry(group));
         Future<Boolean> more;
         do {

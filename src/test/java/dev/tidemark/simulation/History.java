@@ -48,6 +48,11 @@ final class History {
     /** Selects the events that {@link Sent#matches}. */
     static final String FILTER = "@.third == true";
 
+    /** The {@code @.key} of an event. Half of all events share one. */
+    static long keyOf(long number) {
+        return Math.max(1, number % 4);
+    }
+
     final StreamKind kind;
     final StreamId id;
     final NavigableMap<Position, Sent> events = new TreeMap<>();

@@ -66,9 +66,17 @@ final class ShardSimulation {
                     site.owner.await("a flood", writers.flood(stream));
                 }
             }
+            boolean endsIdle = world.oneIn(3);
+            if (endsIdle) {
+                // Lifetimes must end although no request wakes their streams.
+                burst();
+                pause(9_000);
+            }
             faults.crash();
             pause(0);
-            streams().forEach(readers::read);
+            if (!endsIdle) {
+                streams().forEach(readers::read);
+            }
             readEverything();
             deleteEverything();
         } finally {

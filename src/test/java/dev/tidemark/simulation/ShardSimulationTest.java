@@ -37,6 +37,7 @@ class ShardSimulationTest {
                 "filtered reads",
                 "followed events",
                 "drained groups",
+                "deliveries by key",
                 "gaps: LOST"));
         for (long seed : seeds) {
             Seeds.Result result = Seeds.run(seed);

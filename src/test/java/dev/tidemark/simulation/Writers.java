@@ -170,7 +170,8 @@ final class Writers {
             String padding = stream.kind != StreamKind.LARGE
                     ? ""
                     : world.random.longs(15).boxed().toList().toString().repeat(world.oneIn(3) ? 90 : 1);
-            String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"é\":\"" + padding + "\"}";
+            String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"key\":"
+                    + History.keyOf(number) + ",\"é\":\"" + padding + "\"}";
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
             request.events.add(event);
             model.sent(stream.kind).put(number, event);

@@ -84,7 +84,8 @@ record Head(
                 record.keyEnds(),
                 null,
                 life == null ? null : new StreamRecord.Life(0, life.keyGoneMs()),
-                record.afterLoss());
+                record.afterLoss(),
+                record.eventsFormat());
         return new Head(
                 kind,
                 name,
@@ -133,7 +134,8 @@ record Head(
                 parsed.keyEnds(),
                 null,
                 life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs()),
-                parsed.afterLoss());
+                parsed.afterLoss(),
+                parsed.eventsFormat());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

@@ -4,7 +4,6 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.init.InitNote.State;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.remote.Shards;
@@ -187,8 +186,8 @@ public final class ClusterInit {
                 "a cluster has no adopted streams; export and delete these first: ");
         refuse(
                 records,
-                record ->
-                        record.settings().containsKey(Setting.SPREAD) || record.storedFormat() > StoredFormat.LIFETIMES,
+                record -> record.settings().containsKey(Setting.SPREAD)
+                        || record.id().name().isShared(),
                 "streams of a newer format can't be copied: ");
     }
 

@@ -29,18 +29,9 @@ public final class Filter {
         return text;
     }
 
-    /**
-     * The text for a group's journal. Every server that accepts the stored format must be able to parse it.
-     *
-     * @throws Problem bad request, if the filter has a function that is newer than that format
-     */
-    public String storedText() {
-        if (usesHasText) {
-            throw Problem.badParameter(
-                    "filter",
-                    "a group's filter can't use has_text or has_text_any_case; allowed are contains, starts_with, number and text");
-        }
-        return text;
+    /** True if the filter has a function that servers of format 6 can't parse. */
+    public boolean usesHasText() {
+        return usesHasText;
     }
 
     /** The runs of events that match. Nothing is copied. For many calls on one thread, a {@link Sieve} makes less garbage. */

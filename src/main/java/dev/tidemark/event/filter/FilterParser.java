@@ -44,8 +44,24 @@ public final class FilterParser {
             @Nullable Condition test) {}
 
     FilterParser(String source) {
+        this(source, false);
+    }
+
+    private FilterParser(String source, boolean isKey) {
         this.source = source;
-        text = new FilterText(source);
+        text = new FilterText(source, isKey);
+    }
+
+    /** Parses a text that is one path. */
+    static KeyPath keyPath(String source) {
+        FilterParser parser = new FilterParser(source, true);
+        parser.checkCharacters();
+        PathTree path = parser.text.sees("@") ? parser.path() : null;
+        if (path == null || !parser.text.isAtEnd()) {
+            throw parser.text.wrong("a key is one path, which begins with '@'", KeyPath.EXAMPLE);
+        }
+        parser.root.numberFrom(0);
+        return new KeyPath(source, parser.root, path);
     }
 
     Filter filter() {

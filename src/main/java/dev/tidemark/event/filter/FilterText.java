@@ -19,7 +19,11 @@ final class FilterText {
 
     private final String text;
 
-    FilterText(String text) {
+    private final boolean isKey;
+
+    /** @param isKey true if the text is a {@link KeyPath} */
+    FilterText(String text, boolean isKey) {
+        this.isKey = isKey;
         this.text = text;
     }
 
@@ -33,8 +37,11 @@ final class FilterText {
         String place = index == text.length()
                 ? "at its end (character " + position + ")"
                 : "at character " + position + " ('" + Problem.quote(text.substring(index)) + "')";
+        String subject = isKey ? KeyPath.SETTING : "filter";
         return Problem.badParameter(
-                        "filter", "the filter is wrong " + place + ": " + cause + "; for example: " + example)
+                        subject,
+                        "the " + subject + " is wrong " + place + ": " + cause + "; for example: "
+                                + (isKey ? KeyPath.EXAMPLE : example))
                 .with("position", position);
     }
 

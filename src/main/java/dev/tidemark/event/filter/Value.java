@@ -56,6 +56,11 @@ final class Value {
         return kind == Kind.STRING;
     }
 
+    /** True for a string, a number, true or false. */
+    boolean isScalar() {
+        return kind == Kind.STRING || kind == Kind.NUMBER || isBoolean();
+    }
+
     boolean isArray() {
         return kind == Kind.ARRAY;
     }

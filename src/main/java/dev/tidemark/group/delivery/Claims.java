@@ -101,6 +101,9 @@ final class Claims {
     }
 
     private boolean qualifies(Kept kept) {
+        if (!group.mayHand(kept)) {
+            return false;
+        }
         return claim.kind() == Claim.Kind.OWN
                 ? kept.mark.consumer().equals(claim.consumer())
                 : kept.mark.isIdle(claim.idleMsMin(), ledger.ports.clock().wallMs());
@@ -138,7 +141,10 @@ final class Claims {
         Long wanted = claim.deliveries();
         long before = kept == null ? 1 : kept.mark.deliveries();
         long deliveries = wanted != null ? wanted : claim.counts() && before < Long.MAX_VALUE ? before + 1 : before;
-        verbs.mark(id, Mark.held(claim.consumer(), deliveries, givenMs, 0));
-        verbs.count(kept == null ? 1 : 0, 0, 0, 0);
+        if (kept == null) {
+            verbs.force(id, Mark.held(claim.consumer(), deliveries, givenMs, 0));
+        } else {
+            verbs.mark(kept, kept.mark.heldBy(claim.consumer(), deliveries, givenMs, 0));
+        }
     }
 }

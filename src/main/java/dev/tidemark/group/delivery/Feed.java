@@ -251,6 +251,28 @@ final class Feed {
 
     // ---- taking
 
+    /** Decides about one event after the other. */
+    interface Gate {
+        boolean admits(Chunk chunk, int index);
+    }
+
+    /** Removes the events up to the first one that the gate refuses, and all else as {@link #take} does. */
+    Passed takeWhile(Gate gate, boolean stopsAtGap) {
+        int admitted = 0;
+        for (Item item : items) {
+            if (item.gap != null && stopsAtGap) {
+                break;
+            }
+            Slice run = item.events;
+            for (int i = 0; run != null && i < run.count(); i++, admitted++) {
+                if (!gate.admits(run.chunk(), run.from() + i)) {
+                    return take(admitted, Long.MAX_VALUE, stopsAtGap);
+                }
+            }
+        }
+        return take(admitted + 1, Long.MAX_VALUE, stopsAtGap);
+    }
+
     /** Removes up to {@code eventsMax} events, the gaps before them, and all that doesn't match around them. */
     Passed take(int eventsMax, long bytesMax, boolean stopsAtGap) {
         Passed passed = new Passed();

@@ -1,5 +1,6 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
@@ -48,7 +49,7 @@ final class Group {
     final NavigableMap<Position, Kept> dead = new TreeMap<>();
     final Map<String, Holder> consumers = new LinkedHashMap<>();
 
-    // Each pending event is in one of these three.
+    // Each pending event is in one of these three, unless its key holds it back.
 
     /** In the order in which {@code ack_wait} ends. */
     final Set<Kept> held = new LinkedHashSet<>();
@@ -56,6 +57,16 @@ final class Group {
     final NavigableSet<Kept> delayed =
             new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
     final NavigableSet<Kept> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
+
+    /** Null unless the group has {@code order_key}. */
+    @Nullable
+    KeyQueues keys;
+
+    /** Number of pending events above the position; counted only with {@link #keys}. */
+    private int above;
+
+    /** Heap of the failures of pending and dead events. */
+    private long failureBytes;
 
     /** The position behind which lost records may have given events out; null if the replay has missed none. */
     @Nullable
@@ -77,6 +88,35 @@ final class Group {
         return pending.size() + dead.size();
     }
 
+    /** Heap of the pending and dead events. */
+    long keptBytes() {
+        return (long) GroupLimits.KEPT_BYTES * keptCount()
+                + failureBytes
+                + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
+    }
+
+    /** The change that gives an event another mark. */
+    Change.Hold hold(Kept kept, Mark mark) {
+        return new Change.Hold(mark, List.of(kept.id), keys == null ? List.of() : List.of(kept.key));
+    }
+
+    /** False if the order of its key forbids that a pending event goes to a consumer now. */
+    boolean mayHand(Kept kept) {
+        return keys == null
+                || kept.mark.state() == State.HELD
+                || (!kept.id.isAfter(position) && keys.allows(kept.key, kept.id));
+    }
+
+    /** Number of events that {@code max_pending} lets a group with keys add. Those above the position don't count. */
+    int roomToPass() {
+        return Math.max(0, settings.pendingMax() - pending.size() + above);
+    }
+
+    /** True if a group with keys has pending events that the position has yet to pass again. */
+    boolean hasPendingAbove() {
+        return above > 0;
+    }
+
     boolean keeps(Position id) {
         return pending.containsKey(id) || dead.containsKey(id);
     }
@@ -93,7 +133,7 @@ final class Group {
 
     void apply(Change change) {
         if (change instanceof Change.Hold hold) {
-            hold(hold.ids(), hold.mark());
+            keep(hold);
         } else if (change instanceof Change.Forget forget) {
             forget.ids().forEach(this::remove);
         } else if (change instanceof Change.Place place) {
@@ -104,6 +144,9 @@ final class Group {
             tally = count.tally();
         } else if (change instanceof Change.Define define) {
             settings = define.settings();
+            if (keys == null && settings.orderKey() != null) {
+                keys = new KeyQueues(due);
+            }
         } else if (change instanceof Change.Join join) {
             holder(join.consumer()).seenMs = ports.nowMs();
         } else if (change instanceof Change.Leave leave) {
@@ -121,12 +164,20 @@ final class Group {
             Position safe = Position.min(from, position);
             doubted = doubted == null ? safe : Position.min(doubted, safe);
         }
+        if (keys != null) {
+            Position to = place.position();
+            above += to.isAfter(position) ? -countPending(position, to) : countPending(to, position);
+        }
         position = place.position();
         if (!known.isEmpty()) {
             known = known.stream().filter(gap -> gap.to().isAfter(position)).toList();
         }
         ordinal = place.ordinal();
         reset = place.reset();
+    }
+
+    private int countPending(Position after, Position through) {
+        return pending.subMap(after, false, through, true).size();
     }
 
     private Holder holder(String consumer) {
@@ -139,19 +190,23 @@ final class Group {
         return holder;
     }
 
-    private void hold(List<Position> ids, Mark mark) {
+    private void keep(Change.Hold hold) {
+        Mark mark = hold.mark();
         long leftMs = mark.state() == State.DELAYED
                 ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
         long atMs = ports.nowMs() + Math.max(0, leftMs);
-        for (Position id : ids) {
-            Kept kept = new Kept(id, mark);
+        for (int i = 0; i < hold.ids().size(); i++) {
+            Position id = hold.ids().get(i);
+            Kept kept = new Kept(
+                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), mark);
+            failureBytes += failureBytes(kept);
             kept.atMs = atMs;
             if (mark.state() == State.DEAD) {
                 remove(id);
                 dead.put(id, kept);
             } else {
-                dead.remove(id);
+                failureBytes -= failureBytes(dead.remove(id));
                 unlink(pending.put(id, kept));
                 link(kept);
             }
@@ -160,29 +215,60 @@ final class Group {
 
     private void remove(Position id) {
         unlink(pending.remove(id));
-        dead.remove(id);
+        failureBytes -= failureBytes(dead.remove(id));
+    }
+
+    private static long failureBytes(@Nullable Kept kept) {
+        return kept == null || kept.mark.failure().isEmpty()
+                ? 0
+                : 40 + 2L * kept.mark.failure().length();
     }
 
     private void link(Kept kept) {
-        Holder holder = holder(kept.mark.consumer());
-        holder.pending++;
-        holder.held += kept.mark.state() == State.HELD ? 1 : 0;
-        holder.noteTicket(kept.mark.ticket());
-        queue(kept).add(kept);
+        if (!kept.isWaiting()) {
+            Holder holder = holder(kept.mark.consumer());
+            holder.pending++;
+            holder.held += kept.mark.state() == State.HELD ? 1 : 0;
+            holder.noteTicket(kept.mark.ticket());
+        }
+        Set<Kept> queue = queue(kept);
+        if (queue != null) {
+            queue.add(kept);
+        }
+        if (keys != null) {
+            keys.add(kept);
+            above += kept.id.isAfter(position) ? 1 : 0;
+        }
     }
 
     private void unlink(@Nullable Kept kept) {
-        if (kept != null) {
+        if (kept == null) {
+            return;
+        }
+        failureBytes -= failureBytes(kept);
+        if (!kept.isWaiting()) {
             Holder holder = holder(kept.mark.consumer());
             holder.pending--;
             holder.held -= kept.mark.state() == State.HELD ? 1 : 0;
             holder.holdsAlone &= holder.held > 0;
-            queue(kept).remove(kept);
+        }
+        Set<Kept> queue = queue(kept);
+        if (queue != null) {
+            queue.remove(kept);
+        }
+        if (keys != null) {
+            keys.remove(kept);
+            above -= kept.id.isAfter(position) ? 1 : 0;
         }
     }
 
-    private Set<Kept> queue(Kept kept) {
-        return kept.mark.state() == State.HELD ? held : kept.mark.state() == State.DUE ? due : delayed;
+    /** Null if {@link #keys} decides. */
+    private @Nullable Set<Kept> queue(Kept kept) {
+        return switch (kept.mark.state()) {
+            case HELD -> held;
+            case DELAYED -> delayed;
+            default -> keys == null ? due : null;
+        };
     }
 
     // ---- changes that aren't stored
@@ -201,7 +287,11 @@ final class Group {
             Kept kept = delayed.first();
             delayed.remove(kept);
             kept.mark = kept.mark.due();
-            due.add(kept);
+            if (keys == null) {
+                due.add(kept);
+            } else {
+                keys.delayEnded(kept);
+            }
         }
     }
 
@@ -212,7 +302,7 @@ final class Group {
         return switch (kept.mark.state()) {
             case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
             case DELAYED, DUE -> kept.atMs;
-            case DEAD -> Long.MAX_VALUE;
+            case DEAD, WAITING -> Long.MAX_VALUE;
         };
     }
 
@@ -265,6 +355,6 @@ final class Group {
         to.add(name, new Change.Count(tally));
         consumers.keySet().forEach(consumer -> to.add(name, new Change.Join(consumer)));
         Stream.concat(pending.values().stream(), dead.values().stream())
-                .forEach(kept -> to.add(name, new Change.Hold(kept.mark, List.of(kept.id))));
+                .forEach(kept -> to.add(name, hold(kept, kept.mark)));
     }
 }

@@ -7,12 +7,11 @@ import dev.tidemark.group.Source;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
 import dev.tidemark.group.journal.Change;
-import dev.tidemark.group.journal.KnownGap;
 import dev.tidemark.group.journal.Mark;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Gives events to one take: changes the group, and collects the answer. */
 final class Handout {
@@ -35,25 +34,35 @@ final class Handout {
     }
 
     /** Gives due events as far as they are fetched. True if these were all, and there is room for more. */
-    boolean giveDue(Offer offer, Map<Position, Slice> fetched) {
+    boolean giveDue(Offer offer, Function<Position, @Nullable Slice> fetched) {
         for (Kept kept : offer.due()) {
-            Slice event = fetched.get(kept.id);
-            if (event == null || isFull()) {
+            Slice event = isFull() ? null : fetched.apply(kept.id);
+            if (event == null) {
                 return false;
             }
             long count = kept.mark.nextDelivery();
-            events.add(event);
+            add(event);
             deliveries.add((int) Math.min(count, Integer.MAX_VALUE));
             bytesLeft -= event.jsonBytes();
             if (take.mode() == Take.Mode.NO_ACK) {
                 verbs.change(new Change.Forget(List.of(kept.id)));
                 verbs.count(0, 1, 0, 0);
             } else {
-                verbs.mark(kept.id, Mark.held(take.consumer(), count, wallMs, take.ticket()));
+                verbs.mark(kept, kept.mark.heldBy(take.consumer(), count, wallMs, take.ticket()));
                 verbs.meet(take.consumer()).holdsAlone = offer.alone();
             }
         }
         return !isFull();
+    }
+
+    /** Neighbours share a slice. */
+    private void add(Slice event) {
+        Slice last = events.isEmpty() ? null : events.get(events.size() - 1);
+        if (last != null && last.chunk() == event.chunk() && last.to() == event.from()) {
+            events.set(events.size() - 1, new Slice(last.chunk(), last.from(), event.to()));
+        } else {
+            events.add(event);
+        }
     }
 
     private boolean isFull() {
@@ -64,10 +73,7 @@ final class Handout {
     void giveNew(Feed feed, int room) {
         Feed.Passed passed =
                 feed.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
-        Position position = passed.position;
-        if (position == null) {
-            return;
-        }
+
         List<Position> ids = new ArrayList<>();
         for (Slice slice : passed.events) {
             for (int i = slice.from(); i < slice.to(); i++) {
@@ -77,27 +83,10 @@ final class Handout {
         }
         events.addAll(passed.events);
         gaps.addAll(passed.gaps);
-        // After a move back, some of the events may be pending already. They begin anew, and are counted once.
-        int before = group.keptCount();
-        boolean acknowledges = take.mode() == Take.Mode.NO_ACK;
-        if (!ids.isEmpty() && !acknowledges) {
-            verbs.change(new Change.Hold(Mark.held(take.consumer(), 1, wallMs, take.ticket()), ids));
-        }
-        verbs.change(new Change.Place(group.position, position, passed.ordinal, false));
-        List<KnownGap> within = KnownGap.above(position, passed.gaps);
-        if (!within.isEmpty()) {
-            verbs.change(new Change.Know(
-                    Stream.concat(group.known.stream(), within.stream()).toList()));
-        }
-        int acknowledged = acknowledges ? ids.size() : 0;
-        verbs.count(
-                group.keptCount() - before + acknowledged + passed.filtered + passed.missed,
-                acknowledged,
-                passed.filtered,
-                passed.missed);
-        if (!passed.gaps.isEmpty()) {
-            verbs.warnOfLoss();
-        }
+        verbs.pass(
+                passed,
+                new Change.Hold(Mark.held(take.consumer(), 1, wallMs, take.ticket()), ids, List.of()),
+                take.mode() == Take.Mode.NO_ACK);
     }
 
     /** Tells of pending events that are gone. */

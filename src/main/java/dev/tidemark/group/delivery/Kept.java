@@ -8,14 +8,23 @@ import dev.tidemark.group.journal.Mark;
 final class Kept {
 
     final Position id;
+
+    /** Counts only in a group with {@code order_key}. */
+    final long key;
+
     Mark mark;
 
     /** Monotonic milliseconds: the start of {@code ack_wait} while the event is held, and the end of its delay while it is delayed. */
     long atMs;
 
-    Kept(Position id, Mark mark) {
+    Kept(Position id, long key, Mark mark) {
+        this.key = key;
         this.id = id;
         this.mark = mark;
+    }
+
+    boolean isWaiting() {
+        return mark.state() == State.WAITING;
     }
 
     boolean isHeldBy(String consumer) {

@@ -4,7 +4,6 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupId;
-import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.GroupPorts;
 import dev.tidemark.group.JournalLog;
 import dev.tidemark.group.Notices;
@@ -20,6 +19,7 @@ import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -119,13 +119,20 @@ final class Ledger {
     }
 
     private void apply(String name, Change change) {
+        if (change instanceof Change.Define define
+                && groups.containsKey(name)
+                && !Objects.equals(
+                        define.settings().orderKey(), groups.get(name).settings.orderKey())) {
+            // A key is fixed, so this is a new group, and the record of the deletion is lost.
+            apply(name, new Change.Drop());
+        }
         Group group = change instanceof Change.Define
                 ? groups.computeIfAbsent(name, first -> new Group(name, ports))
                 : groups.get(name);
         if (group == null) {
             return;
         }
-        int before = group.keptCount();
+        long before = group.keptBytes();
         long consumersBefore = group.consumerBytes;
         group.apply(change);
         boolean dropped = change instanceof Change.Drop;
@@ -133,7 +140,7 @@ final class Ledger {
             groups.remove(name);
         }
         if (!closed) {
-            kept.hold(kept.bytes() + (long) GroupLimits.KEPT_BYTES * ((dropped ? 0 : group.keptCount()) - before));
+            kept.hold(kept.bytes() + (dropped ? 0 : group.keptBytes()) - before);
             consumers.hold(consumers.bytes() + (dropped ? 0 : group.consumerBytes) - consumersBefore);
         }
     }

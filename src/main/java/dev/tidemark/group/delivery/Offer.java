@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param due the due events, by id
  * @param alone true if the only due event goes alone
- * @param room most new events; not yet cut to the take's {@code max}
+ * @param room most new events; not yet cut to the take's {@code max}. With keys, above 0 if the position may go on
  */
 record Offer(List<Kept> due, boolean alone, int room) {
 
@@ -31,9 +31,9 @@ record Offer(List<Kept> due, boolean alone, int room) {
         int room = room(group, take);
         List<Kept> due = new ArrayList<>();
         for (Kept kept : group.due) {
-            // After a move back, an event above the position comes in its turn, unless the group can't go on without
-            // it.
-            if (room > 0 && kept.id.isAfter(group.position)) {
+            // After a move back, an event above the position comes in its turn. Only a group without keys makes an
+            // exception, if it can't go on otherwise.
+            if ((room > 0 || group.keys != null) && kept.id.isAfter(group.position)) {
                 break;
             }
             boolean alone = group.goesAlone(kept);
@@ -52,6 +52,9 @@ record Offer(List<Kept> due, boolean alone, int room) {
     private static int room(Group group, Take take) {
         if (take.mode() == Take.Mode.NO_ACK) {
             return GroupLimits.EVENTS_MAX;
+        }
+        if (group.keys != null) {
+            return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToKeep());
         }
         int later = group.settings.ordered()
                 ? group.pending.tailMap(group.position, false).size()

@@ -1,5 +1,6 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.Claim;
@@ -59,6 +60,11 @@ final class StreamGroups {
     StreamGroups(Ledger ledger, JournalLog log) {
         this.ledger = ledger;
         this.log = log;
+        // The journal's record may have come back from an older copy than its events.
+        var unused = log.mark(ledger.groups().stream()
+                .mapToInt(group -> group.settings.storedFormat())
+                .max()
+                .orElse(1));
     }
 
     /** False if the stream or the journal has gone since the load. */
@@ -138,9 +144,11 @@ final class StreamGroups {
                     .compose(changed -> show(id))
                     .map(info -> new Groups.Put(info, false));
         }
+        GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         return Starts.find(ledger.source, start)
+                .compose(found -> log.mark(wanted.storedFormat()).map(found))
                 .compose(found -> ledger.find(id.name()) == null
-                        ? create(id, GroupSettings.DEFAULT.with(settings), found)
+                        ? create(id, wanted, found)
                         : put(id, start, settings, existing));
     }
 
@@ -171,15 +179,20 @@ final class StreamGroups {
                     Problem.Kind.FORBIDDEN,
                     ledger.id(parts.group) + " has other settings; to change them, a token needs the right 'admin'");
         }
-        if (!Objects.equals(settings.filter(), before.filter())) {
-            throw new Problem(
-                            Problem.Kind.CONFLICT,
-                            "the filter of " + ledger.id(parts.group)
-                                    + " can't be changed after the group was created; create another group")
-                    .with("parameter", "filter");
-        }
+        checkFixed(parts.group, "filter", before.filter(), settings.filter());
+        checkFixed(parts.group, KeyPath.SETTING, before.orderKey(), settings.orderKey());
         parts.verbs.change(new Change.Define(settings));
         return archived(Future.succeededFuture());
+    }
+
+    private void checkFixed(Group group, String setting, @Nullable String before, @Nullable String after) {
+        if (!Objects.equals(before, after)) {
+            throw new Problem(
+                            Problem.Kind.CONFLICT,
+                            "the " + setting + " of " + ledger.id(group)
+                                    + " can't be changed after the group was created; create another group")
+                    .with("parameter", setting);
+        }
     }
 
     Future<Void> delete(GroupId id) {
@@ -254,7 +267,12 @@ final class StreamGroups {
     }
 
     Future<Groups.Settled> settle(GroupId id, Settle settle) {
-        return with(id, parts -> ledger.answer(parts.verbs.settle(settle)));
+        return with(id, parts -> {
+            if (settle.rest().leaves()) {
+                parts.takes.end(settle.consumer());
+            }
+            return ledger.answer(parts.verbs.settle(settle));
+        });
     }
 
     Future<Integer> release(GroupId id, Release release) {
@@ -273,6 +291,9 @@ final class StreamGroups {
 
     Future<Claimed> claim(GroupId id, Claim claim, Lease handed) {
         return with(id, parts -> {
+            if (claim.kind() == Claim.Kind.FORCED) {
+                parts.verbs.refuseWithKeys("FORCE");
+            }
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
                 move(parts, new Change.Place(null, position, -1, false), List.of());

@@ -58,6 +58,7 @@ final class Takes {
 
         final long reads;
         boolean overdue;
+        boolean hasFetched;
         Runnable cancelTimer = () -> {};
 
         Waiting(Take take, Lease handed, long ask, long reads) {
@@ -97,7 +98,12 @@ final class Takes {
     private boolean mayGoOn;
     private @Nullable Feed feed;
     private Map<Position, Slice> fetched = Map.of();
-    /** Counts {@link #feed} and {@link #fetched}. */
+    private final WaitingCopies copies;
+
+    /** Null unless the group has {@code order_key}. */
+    private final @Nullable KeySearch keySearch;
+
+    /** Counts {@link #feed}, {@link #fetched} and {@link #copies}. */
     private final Lease readAhead;
 
     private final ClientMemory memory;
@@ -126,10 +132,15 @@ final class Takes {
         memory = ledger.ports.memory();
         readAhead = memory.lease(MemoryUse.READ_AHEAD);
         placedMs = ledger.ports.nowMs();
+        copies = new WaitingCopies(group, memory);
+        keySearch = group.keys == null ? null : new KeySearch(group, verbs, copies);
     }
 
     /** @param handed counts the events until the caller has them */
     Future<Taken> take(Take take, Lease handed) {
+        if (take.mode() == Take.Mode.NO_ACK) {
+            verbs.refuseWithKeys("NOACK");
+        }
         verbs.admit(take.consumer());
         if (verbs.meet(take.consumer()).hasTicket(take.ticket()) || waiting.containsKey(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
@@ -169,6 +180,15 @@ final class Takes {
         verbs.withdraw(consumer, ticket);
     }
 
+    /** Ends the waiting takes of a consumer. */
+    void end(String consumer) {
+        for (Waiting next : List.copyOf(waiting.values())) {
+            if (next.take.consumer().equals(consumer)) {
+                withdraw(consumer, next.take.ticket());
+            }
+        }
+    }
+
     /** The position up to which there is nothing to give. */
     Position looked() {
         Position skippable = feed == null ? null : feed.skippable();
@@ -192,11 +212,13 @@ final class Takes {
     private void dropPages() {
         feed = null;
         fetched = Map.of();
+        copies.clear();
         readAhead.release();
     }
 
     private void countPages() {
         readAhead.hold((feed == null ? 0 : feed.keptBytes())
+                + copies.detach()
                 + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
     }
 
@@ -263,18 +285,19 @@ final class Takes {
             fail(next, verbs.stoppedByPending(loss));
             return Turn.ANSWERED;
         }
-        Offer offer = Offer.of(group, take);
         Throwable away = failedAsk == ask ? failure : null;
-        boolean unfetched =
-                !offer.due().isEmpty() && !fetched.containsKey(offer.due().get(0).id);
-        if (take.max() > 0 && unfetched) {
-            return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
-        }
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
+        boolean seeksKeys = keySearch != null && keySearch.advance(ahead, take, untold);
+        Offer offer = Offer.of(group, take);
+        if (take.max() > 0 && needsFetch(next, offer, away)) {
+            next.hasFetched = true;
+            return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
+        }
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
-        boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && ahead.hasNews());
-        if (room > 0 && away == null && needsPage(next, ahead, room, hasNews)) {
+        boolean feedHasNews = keySearch == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
+        boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && feedHasNews);
+        if (room > 0 && (keySearch == null || seeksKeys) && away == null && needsPage(next, ahead, room, hasNews)) {
             place(next, ahead, PLACE_MS);
             long asked = ask;
             return read(take, page -> ahead.read(asked));
@@ -289,8 +312,8 @@ final class Takes {
         }
         Handout handout = handout(next);
         if (take.max() > 0) {
-            if (handout.giveDue(offer, fetched)) {
-                handout.giveNew(ahead, room);
+            if (handout.giveDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : copies.remove(id))) {
+                handout.giveNew(ahead, keySearch == null ? room : 0);
             }
             handout.tell(untold);
             untold.clear();
@@ -298,6 +321,18 @@ final class Takes {
         }
         answer(next, handout, true);
         return Turn.ANSWERED;
+    }
+
+    /** The first due event must be at hand. With keys, events without a copy may lie anywhere among the others, and get one try. */
+    private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable away) {
+        int needed = keySearch == null || next.hasFetched || away != null ? 1 : Integer.MAX_VALUE;
+        for (int i = 0; i < Math.min(needed, offer.due().size()); i++) {
+            Position id = offer.due().get(i).id;
+            if (!fetched.containsKey(id) && copies.find(id) == null) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A take gets all that the stream had when the take came, up to its limits. Only a filter's search may be cut short, or any take while memory is short. */
@@ -376,7 +411,10 @@ final class Takes {
     // ---- reading
 
     private Future<Void> fetch(Offer offer, Take take, Lease room) {
-        List<Position> ids = offer.due().stream().map(kept -> kept.id).toList();
+        List<Position> ids = offer.due().stream()
+                .map(kept -> kept.id)
+                .filter(id -> copies.find(id) == null)
+                .toList();
         return Fetch.of(ledger, ids, take.bytesMax(), room).map(found -> {
             if (!ledger.has(group)) {
                 return null;
@@ -384,7 +422,7 @@ final class Takes {
             fetched = found.events;
             if (group.settings.stopsAtGap()) {
                 // The due events before a loss are delivered first.
-                verbs.stopAt(found.gone.headMap(ids.get(0), true));
+                verbs.stopAt(found.gone.headMap(offer.due().get(0).id, true));
             } else {
                 verbs.miss(found.gone.keySet())
                         .forEach(id -> untold.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));

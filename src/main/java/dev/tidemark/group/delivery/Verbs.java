@@ -11,6 +11,7 @@ import dev.tidemark.group.Notices;
 import dev.tidemark.group.Release;
 import dev.tidemark.group.Settle;
 import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.KnownGap;
 import dev.tidemark.group.journal.Mark;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides what happens to the pending events of one group, but for takes and claims. One event loop. */
@@ -49,8 +51,56 @@ final class Verbs {
         ledger.change(group.name, change);
     }
 
-    void mark(Position id, Mark mark) {
-        change(new Change.Hold(mark, List.of(id)));
+    void mark(Kept kept, Mark mark) {
+        change(group.hold(kept, mark));
+    }
+
+    /** Makes an event pending out of turn, which only a group without keys allows. */
+    void force(Position id, Mark mark) {
+        change(new Change.Hold(mark, List.of(id), List.of()));
+        count(1, 0, 0, 0);
+    }
+
+    /** @throws Problem conflict if the group has keys, whose order this option would break */
+    void refuseWithKeys(String option) {
+        if (group.keys != null) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    option + " would break the order of " + ledger.id(group) + ", which has order_key; leave it out");
+        }
+    }
+
+    /**
+     * Moves the position on.
+     *
+     * @param hold the events among the things that are passed
+     * @param acknowledges true if these count as acknowledged instead
+     */
+    void pass(Feed.Passed passed, Change.Hold hold, boolean acknowledges) {
+        Position position = passed.position;
+        if (position == null) {
+            return;
+        }
+        // After a move back, some of the events may be pending already. They begin anew, and are counted once.
+        int before = group.keptCount();
+        if (!hold.ids().isEmpty() && !acknowledges) {
+            change(hold);
+        }
+        change(new Change.Place(group.position, position, passed.ordinal, false));
+        List<KnownGap> within = KnownGap.above(position, passed.gaps);
+        if (!within.isEmpty()) {
+            change(new Change.Know(
+                    Stream.concat(group.known.stream(), within.stream()).toList()));
+        }
+        int acknowledged = acknowledges ? hold.ids().size() : 0;
+        count(
+                group.keptCount() - before + acknowledged + passed.filtered + passed.missed,
+                acknowledged,
+                passed.filtered,
+                passed.missed);
+        if (!passed.gaps.isEmpty()) {
+            warnOfLoss();
+        }
     }
 
     void count(long passed, long acknowledged, long filtered, long missed) {
@@ -111,14 +161,29 @@ final class Verbs {
         if (!group.consumers.containsKey(consumer)) {
             return 0;
         }
-        List<Position> own = group.pending.values().stream()
-                .filter(kept -> kept.mark.consumer().equals(consumer))
-                .map(kept -> kept.id)
-                .toList();
+        List<Position> own = pendingOf(consumer).stream().map(kept -> kept.id).toList();
         forget(own);
         count(0, own.size(), 0, 0);
         change(new Change.Leave(consumer));
         return own.size();
+    }
+
+    private List<Kept> pendingOf(String consumer) {
+        return group.pending.values().stream()
+                .filter(kept -> !kept.isWaiting() && kept.mark.consumer().equals(consumer))
+                .toList();
+    }
+
+    /** Forgets a consumer that holds nothing. Its events stay pending. */
+    private void dismiss(String consumer) {
+        Holder holder = group.consumers.get(consumer);
+        if (holder == null) {
+            return;
+        }
+        if (holder.pending > 0) {
+            pendingOf(consumer).forEach(kept -> mark(kept, kept.mark.ofNobody()));
+        }
+        change(new Change.Leave(consumer));
     }
 
     private void forget(List<Position> ids) {
@@ -210,11 +275,11 @@ final class Verbs {
 
     /** Makes a dead letter of an event that has used up its deliveries. */
     void bury(Kept kept) {
-        mark(kept.id, kept.mark.dead(USED_UP));
+        mark(kept, kept.mark.dead(USED_UP));
     }
 
     private void delay(Kept kept, long wallMs, long delayMs) {
-        mark(kept.id, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
+        mark(kept, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
     }
 
     /** Makes the events of a take due as if they had never been given. */
@@ -222,7 +287,7 @@ final class Verbs {
         List<Kept> given = group.held.stream()
                 .filter(kept -> kept.mark.ticket() == ticket && kept.isHeldBy(consumer))
                 .toList();
-        given.forEach(kept -> mark(kept.id, kept.mark.dueWith(kept.mark.deliveries() - 1)));
+        given.forEach(kept -> mark(kept, kept.mark.untried()));
     }
 
     /**
@@ -231,14 +296,22 @@ final class Verbs {
      * @param forced events of the stream that become pending if they aren't
      */
     int release(Release release, Set<Position> forced) {
+        if (release.forces()) {
+            refuseWithKeys("FORCE");
+        }
         long wallMs = ledger.ports.clock().wallMs();
         List<Position> released = new ArrayList<>();
         for (Position id : release.ids()) {
             Kept kept = group.pending.get(id);
-            if (kept != null || (forced.contains(id) && !group.keeps(id) && group.roomToKeep() > 0)) {
-                Mark before = kept == null ? Mark.held(Release.NOBODY, 0, wallMs, 0) : kept.mark;
-                mark(id, Mark.held(Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
-                count(kept == null ? 1 : 0, 0, 0, 0);
+            if (kept != null && !kept.isWaiting() && group.mayHand(kept)) {
+                Mark before = kept.mark;
+                mark(
+                        kept,
+                        before.heldBy(
+                                Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
+                released.add(id);
+            } else if (forced.contains(id) && !group.keeps(id) && group.roomToKeep() > 0) {
+                force(id, Mark.held(Release.NOBODY, release.deliveriesAfter(0), wallMs, 0));
                 released.add(id);
             }
         }
@@ -268,7 +341,6 @@ final class Verbs {
             }
         }
         String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
-        Long delayMs = settle.delayMs();
         switch (settle.verb()) {
             case ACK -> {
                 // Also ignored ids are stored. That fails if this state is outdated, and a newer owner has given them
@@ -276,12 +348,56 @@ final class Verbs {
                 forget(ids);
                 count(0, found.size(), 0, 0);
             }
-            case RELEASE -> giveBack(List.copyOf(found), kept -> delayMs == null ? growingDelayMs(kept) : delayMs);
+            case RELEASE -> {
+                return releaseHeld(settle, found, ignored);
+            }
             case EXTEND -> found.forEach(group::extend);
-            case REJECT -> found.forEach(kept -> mark(kept.id, kept.mark.dead(reason)));
-            case RETRY -> found.forEach(kept -> mark(kept.id, kept.mark.dueWith(0)));
+            case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
+            case RETRY -> found.forEach(kept -> mark(kept, kept.mark.dueWith(0)));
         }
-        return new Groups.Settled(found.size(), ignored);
+        return new Groups.Settled(found.size(), ignored, 0);
+    }
+
+    private Groups.Settled releaseHeld(Settle settle, Set<Kept> found, List<Position> ignored) {
+        int deadBefore = group.dead.size();
+        List<Kept> rest = settle.rest() == Settle.Rest.STAYS
+                ? List.of()
+                : group.held.stream()
+                        .filter(kept -> kept.isHeldBy(settle.consumer()) && !found.contains(kept))
+                        .toList();
+        rest.forEach(kept -> mark(kept, kept.mark.untried()));
+        if (settle.untried()) {
+            giveBackUntried(found);
+        } else {
+            Long delayMs = settle.delayMs();
+            giveBack(
+                    found.stream().map(kept -> failed(kept, settle.reason())).toList(),
+                    kept -> delayMs == null ? growingDelayMs(kept) : delayMs);
+        }
+        if (settle.rest() == Settle.Rest.LEAVES_FOR_GOOD) {
+            dismiss(settle.consumer());
+        }
+        return new Groups.Settled(
+                found.size() + (settle.rest().leaves() ? rest.size() : 0), ignored, group.dead.size() - deadBefore);
+    }
+
+    /** In an ordered group, later events follow. */
+    private void giveBackUntried(Set<Kept> events) {
+        events.forEach(kept -> mark(kept, kept.mark.untried()));
+        if (group.settings.ordered()) {
+            Position first = events.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min);
+            List<Kept> later =
+                    group.held.stream().filter(kept -> kept.id.isAfter(first)).toList();
+            later.forEach(kept -> mark(kept, kept.mark.due()));
+        }
+    }
+
+    /** Notes a failure, unless pending events have used up their memory. Gives the event as it is then. */
+    private Kept failed(Kept kept, String why) {
+        if (!why.isEmpty() && !why.equals(kept.mark.failure()) && ledger.ports.kept() < GroupLimits.PROCESS_KEPT_MAX) {
+            mark(kept, kept.mark.failed(why));
+        }
+        return Objects.requireNonNull(group.pending.get(kept.id));
     }
 
     /** The event with that id if the verb applies to it; else null. */

@@ -12,7 +12,10 @@ import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the state of one group. One event loop. */
@@ -76,7 +79,51 @@ final class Views {
                 behind == null ? null : lastOrdinal - behind,
                 group.consumers.size() - (group.consumers.containsKey(Release.NOBODY) ? 1 : 0),
                 withConsumers ? consumers() : List.of(),
-                trouble(next));
+                trouble(next),
+                oldestPendingMs(),
+                waiting(withConsumers));
+    }
+
+    /** If the id isn't a time, the last delivery stands in for it. */
+    private @Nullable Long oldestPendingMs() {
+        if (group.pending.isEmpty()) {
+            return 0L;
+        }
+        Kept first = group.pending.firstEntry().getValue();
+        long sinceMs = first.id.hasTime() ? first.id.ms() : first.mark.givenMs();
+        return sinceMs == 0 ? null : Math.max(0, ledger.ports.clock().wallMs() - sinceMs);
+    }
+
+    private GroupInfo.@Nullable Waiting waiting(boolean withOthers) {
+        KeyQueues keys = group.keys;
+        if (keys == null) {
+            return null;
+        }
+        NavigableMap<Position, Kept> pending = withOthers ? group.pending : new TreeMap<>();
+        return new GroupInfo.Waiting(keys.waiting(), firstDelivered(pending), firstDelivered(pending.descendingMap()));
+    }
+
+    private static Position firstDelivered(Map<Position, Kept> events) {
+        return events.values().stream()
+                .filter(kept -> !kept.isWaiting())
+                .map(kept -> kept.id)
+                .findFirst()
+                .orElse(Position.ZERO);
+    }
+
+    /** The reason why a key holds up the others, in words; empty if none does. */
+    private String blockage() {
+        KeyQueues keys = group.keys;
+        if (keys == null || keys.waiting() == 0 || group.roomToPass() > 0) {
+            return "";
+        }
+        KeyQueues.Backlog longest = keys.longest();
+        return longest.events() < 2
+                ? ""
+                : "no new keys are delivered, because waiting events fill max_pending; the longest queue has "
+                        + longest.events() + " events, and begins with "
+                        + ledger.source.id().generation().idText(longest.first())
+                        + "; acknowledge or reject that event, or raise max_pending";
     }
 
     private String trouble(Pages.@Nullable First next) {
@@ -88,7 +135,7 @@ final class Views {
                 || next.gapsMet().stream().anyMatch(gap -> !group.known.contains(KnownGap.of(gap)));
         return atGap && group.settings.stopsAtGap()
                 ? "events are missing, and on_gap is stop; move the group to go on"
-                : group.fullness();
+                : group.roomToKeep() > 0 ? blockage() : group.fullness();
     }
 
     private List<GroupInfo.Consumer> consumers() {
@@ -108,6 +155,7 @@ final class Views {
                         .takeWhile(kept -> !kept.id.isAfter(query.through()))
                         .filter(kept ->
                                 query.consumer() == null || kept.mark.consumer().equals(query.consumer()))
+                        .filter(kept -> query.withWaiting() || !kept.isWaiting())
                         .filter(kept -> kept.mark.isIdle(query.idleMsMin(), wallMs))
                         .limit(query.limit() + 1L)
                         .map(kept -> event(kept, wallMs))
@@ -127,8 +175,9 @@ final class Views {
                 mark.consumer(),
                 mark.deliveries(),
                 mark.givenMs(),
-                Math.max(0, wallMs - mark.givenMs()),
+                kept.isWaiting() ? 0 : Math.max(0, wallMs - mark.givenMs()),
                 dueAtMs == Long.MAX_VALUE ? -1 : Math.max(0, dueAtMs - ledger.ports.nowMs()),
-                mark.reason());
+                mark.reason(),
+                mark.failure());
     }
 }

@@ -28,8 +28,18 @@ public sealed interface Change {
 
     record Count(Tally tally) implements Change {}
 
-    /** Makes events pending or dead, whatever they were before. */
-    record Hold(Mark mark, List<Position> ids) implements Change {}
+    /**
+     * Makes events pending or dead, whatever they were before.
+     *
+     * @param keys one for each id in a group with {@code order_key}, else none. Every hold repeats them, because earlier records may be lost
+     */
+    record Hold(Mark mark, List<Position> ids, List<Long> keys) implements Change {
+        public Hold {
+            if (!keys.isEmpty() && keys.size() != ids.size()) {
+                throw new IllegalArgumentException("keys and ids differ in number");
+            }
+        }
+    }
 
     record Forget(List<Position> ids) implements Change {}
 

@@ -12,7 +12,10 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -28,10 +31,12 @@ import org.jspecify.annotations.Nullable;
  *  ["define",{"ack_wait":"30s", … }]      ["drop"]      ["join",consumer]      ["leave",consumer]
  *  ["place",from or null,position,ordinal,reset]      ["know",[to,reason,member], … ]
  *  ["count",passed,acknowledged,filtered,missed]
- *  ["hold",ids,consumer,state,deliveries,given ms,due ms,ticket,reason]        ["forget",ids]
+ *  ["hold",ids,consumer,state,deliveries,given ms,due ms,ticket,reason,failure,keys]        ["forget",ids]
  *
  *  position   ms-seq, as in Redis
  *  ids        runs with spaces between them: "1718000000123-4+2" stands for -4, -5 and -6
+ *  failure    left out if it is empty and there are no keys. Servers of format 6 pass over it
+ *  keys       only with order_key (format 7): Base64 of 8 bytes for each id
  * </pre>
  */
 public final class JournalCodec {
@@ -58,17 +63,7 @@ public final class JournalCodec {
 
     private static JsonArray write(Change change) {
         if (change instanceof Change.Hold hold) {
-            Mark mark = hold.mark();
-            return JsonArray.of(
-                    "hold",
-                    write(hold.ids()),
-                    mark.consumer(),
-                    mark.state().text(),
-                    mark.deliveries(),
-                    mark.givenMs(),
-                    mark.dueMs(),
-                    mark.ticket(),
-                    mark.reason());
+            return write(hold);
         } else if (change instanceof Change.Forget forget) {
             return JsonArray.of("forget", write(forget.ids()));
         } else if (change instanceof Change.Place place) {
@@ -95,6 +90,26 @@ public final class JournalCodec {
             return JsonArray.of("leave", leave.consumer());
         }
         return JsonArray.of("drop");
+    }
+
+    private static JsonArray write(Change.Hold hold) {
+        Mark mark = hold.mark();
+        JsonArray json = JsonArray.of(
+                "hold",
+                write(hold.ids()),
+                mark.consumer(),
+                mark.state().text(),
+                mark.deliveries(),
+                mark.givenMs(),
+                mark.dueMs(),
+                mark.ticket(),
+                mark.reason());
+        if (hold.keys().isEmpty()) {
+            return mark.failure().isEmpty() ? json : json.add(mark.failure());
+        }
+        ByteBuffer keys = ByteBuffer.allocate(Long.BYTES * hold.keys().size());
+        hold.keys().forEach(keys::putLong);
+        return json.add(mark.failure()).add(Base64.getEncoder().encodeToString(keys.array()));
     }
 
     private static String write(List<Position> ids) {
@@ -153,8 +168,10 @@ public final class JournalCodec {
                                 number(json, 5),
                                 number(json, 6),
                                 number(json, 7),
-                                text(json, 8)),
-                        ids(text(json, 1)));
+                                text(json, 8),
+                                json.size() > 9 ? text(json, 9) : ""),
+                        ids(text(json, 1)),
+                        json.size() > 10 ? keys(text(json, 10)) : List.of());
             case "forget" -> new Change.Forget(ids(text(json, 1)));
             case "place" ->
                 new Change.Place(
@@ -176,6 +193,11 @@ public final class JournalCodec {
             case "drop" -> new Change.Drop();
             default -> throw new IllegalArgumentException("unknown change");
         };
+    }
+
+    private static List<Long> keys(String text) {
+        LongBuffer keys = ByteBuffer.wrap(Base64.getDecoder().decode(text)).asLongBuffer();
+        return IntStream.range(0, keys.limit()).mapToObj(keys::get).toList();
     }
 
     private static KnownGap gap(JsonArray json) {

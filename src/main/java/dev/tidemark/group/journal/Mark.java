@@ -11,12 +11,39 @@ import dev.tidemark.group.State;
  * @param dueMs end of a delay, Unix milliseconds; 0 in other states
  * @param ticket that of the take, while the event is held; else 0
  * @param reason why the event is dead; else empty
+ * @param failure the last reason that came with a release; empty if none has
  */
 public record Mark(
-        String consumer, State state, long deliveries, long givenMs, long dueMs, long ticket, String reason) {
+        String consumer,
+        State state,
+        long deliveries,
+        long givenMs,
+        long dueMs,
+        long ticket,
+        String reason,
+        String failure) {
+
+    public static final Mark WAITING = new Mark(Release.NOBODY, State.WAITING, 0, 0, 0, 0, "", "");
 
     public static Mark held(String consumer, long deliveries, long givenMs, long ticket) {
-        return new Mark(consumer, State.HELD, deliveries, givenMs, 0, ticket, "");
+        return new Mark(consumer, State.HELD, deliveries, givenMs, 0, ticket, "", "");
+    }
+
+    public Mark heldBy(String holder, long count, long atMs, long ofTake) {
+        return new Mark(holder, State.HELD, count, atMs, 0, ofTake, "", failure);
+    }
+
+    public Mark failed(String why) {
+        return new Mark(consumer, state, deliveries, givenMs, dueMs, ticket, reason, why);
+    }
+
+    public Mark ofNobody() {
+        return new Mark(Release.NOBODY, state, deliveries, givenMs, dueMs, ticket, reason, failure);
+    }
+
+    /** Due, as if the last delivery hadn't happened. */
+    public Mark untried() {
+        return dueWith(Math.max(0, deliveries - 1));
     }
 
     /** The count of the next delivery. A claim may have set the greatest number. */
@@ -34,14 +61,14 @@ public record Mark(
     }
 
     public Mark dueWith(long count) {
-        return new Mark(consumer, State.DUE, count, givenMs, 0, 0, "");
+        return new Mark(consumer, State.DUE, count, givenMs, 0, 0, "", failure);
     }
 
     public Mark delayedUntil(long ms) {
-        return new Mark(consumer, State.DELAYED, deliveries, givenMs, ms, 0, "");
+        return new Mark(consumer, State.DELAYED, deliveries, givenMs, ms, 0, "", failure);
     }
 
     public Mark dead(String why) {
-        return new Mark(consumer, State.DEAD, deliveries, givenMs, 0, 0, why);
+        return new Mark(consumer, State.DEAD, deliveries, givenMs, 0, 0, why, failure);
     }
 }

@@ -25,8 +25,9 @@ public final class RecordPacker {
                 && changes.get(changes.size() - 1) instanceof Change.Hold last
                 && last.mark().equals(hold.mark())) {
             last.ids().addAll(hold.ids());
+            last.keys().addAll(hold.keys());
         } else {
-            changes.add(new Change.Hold(hold.mark(), new ArrayList<>(hold.ids())));
+            changes.add(new Change.Hold(hold.mark(), new ArrayList<>(hold.ids()), new ArrayList<>(hold.keys())));
         }
     }
 

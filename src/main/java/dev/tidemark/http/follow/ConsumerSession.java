@@ -46,6 +46,13 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerSession implements ClientMessages.Receiver {
     private static final Map<String, Verb> VERBS =
             Stream.of(Verb.values()).collect(Collectors.toMap(GroupRequest::nameOf, verb -> verb));
+    private static final String LEAVE = "leave";
+
+    /** The types of the messages that a client may send. */
+    private static final List<String> TYPES = Stream.concat(
+                    Stream.of(Verb.values()).map(GroupRequest::nameOf), Stream.of(LEAVE))
+            .toList();
+
     private static final int TAKE_BYTES_MAX = 256 << 10;
     /** Most messages and ids together that may wait for their answers. */
     private static final int UNANSWERED_MAX = 20_000;
@@ -78,6 +85,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private boolean greeted;
     private boolean looking;
+    private boolean hasLeft;
 
     /** True once the group is done with a finished stream. The socket closes when the client has all its answers. */
     private boolean finished;
@@ -130,7 +138,11 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private void greet(GroupInfo group) {
         JsonOut json = GroupJson.identity(group, new JsonOut(512).ascii("{\"type\":\"hello\","));
-        send(json.ascii(",\"consumer\":").string(terms.consumer()).ascii("}"));
+        send(json.ascii(",\"consumer\":")
+                .string(terms.consumer())
+                .ascii(",\"verbs\":")
+                .value(TYPES)
+                .ascii("}"));
         greeted = true;
         sendAnswers();
     }
@@ -148,6 +160,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         int free = terms.max() - held.size();
         if (over
                 || finished
+                || hasLeft
                 || !greeted
                 || ticket != 0
                 || refusals > 0
@@ -160,7 +173,12 @@ final class ConsumerSession implements ClientMessages.Receiver {
         // A repetition has the same ticket, so it takes back what a failed try may have given.
         Take take = new Take(
                 terms.consumer(), free, TAKE_BYTES_MAX, GroupLimits.WAIT_MS_MAX, List.of(), Take.Mode.AHEAD, ticket);
-        call(() -> groups.take(terms.group(), take), this::taken);
+        calls.make(() -> groups.take(terms.group(), take), () -> !over && !hasLeft)
+                .onComplete(this::taken, failure -> {
+                    if (!hasLeft) {
+                        fail(failure);
+                    }
+                });
     }
 
     private void taken(Taken taken) {
@@ -175,6 +193,9 @@ final class ConsumerSession implements ClientMessages.Receiver {
             ticket = 0;
             return;
         }
+        if (hasLeft && !taken.events().isEmpty()) {
+            withdraw();
+        }
         ticket = 0;
         for (Gap gap : taken.gaps()) {
             send(new JsonOut(192)
@@ -182,7 +203,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
                     .gap(taken.generation(), gap, null)
                     .ascii("}"));
         }
-        if (!taken.events().isEmpty()) {
+        if (!taken.events().isEmpty() && !hasLeft) {
             lastTakenNs = clock.monotonicNs();
             lastWriteNs = lastTakenNs;
             output.write(frames(taken));
@@ -230,19 +251,19 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     @Override
     public boolean obeys(String type, Map<String, @Nullable Object> message) {
-        Verb verb = VERBS.get(type);
-        if (verb != null) {
-            context.dispatch(() -> obey(verb, new GroupRequest(message)));
+        boolean known = TYPES.contains(type);
+        if (known) {
+            context.dispatch(() -> obey(type, new GroupRequest(message)));
         }
-        return verb != null;
+        return known;
     }
 
     @Override
     public String allowed() {
-        return "objects with ids and the type ack, release, extend, reject or retry";
+        return "objects with ids and the type ack, release, extend, reject or retry, or with the type leave";
     }
 
-    private void obey(Verb verb, GroupRequest request) {
+    private void obey(String name, GroupRequest request) {
         if (!isPermitted()) {
             return;
         }
@@ -250,12 +271,12 @@ final class ConsumerSession implements ClientMessages.Receiver {
             fail(Problem.overloaded("more than " + UNANSWERED_MAX + " messages and ids wait for their answers"));
             return;
         }
-        String name = GroupRequest.nameOf(verb);
+        Verb verb = VERBS.get(name);
         Future<Groups.Settled> settled;
         int weight = 1;
         try {
             terms.caller().must(verb == Verb.RETRY ? Right.ADMIN : Right.CONSUME, terms.group().stream());
-            Settle settle = request.settle(verb, terms.consumer());
+            Settle settle = verb == null ? leave(request) : request.settle(verb, terms.consumer());
             weight += settle.ids() == null ? 0 : settle.ids().size();
             settled = apply(settle);
         } catch (Problem wrong) {
@@ -270,7 +291,18 @@ final class ConsumerSession implements ClientMessages.Receiver {
         takeIfFree();
     }
 
+    /** Ends the deliveries, and gives the release of all that was sent. */
+    private Settle leave(GroupRequest request) {
+        Settle release = request.leave(terms.consumer(), List.copyOf(held));
+        hasLeft = true;
+        withdraw();
+        return release;
+    }
+
     private Future<Groups.Settled> apply(Settle settle) {
+        if (settle.rest() == Settle.Rest.UNTRIED) {
+            held.clear();
+        }
         Verb verb = settle.verb();
         int refusal = verb == Verb.RELEASE || verb == Verb.REJECT ? 1 : 0;
         if (verb == Verb.ACK || refusal > 0) {

@@ -60,6 +60,10 @@ public final class GroupJson {
         json.ascii(",\"first_pending\":").id(group.generation(), group.firstPending());
         json.ascii(",\"behind\":" + group.behind() + ",\"behind_ms\":" + group.behindMs());
         counts(group, json).ascii(",\"consumer_count\":").number(group.consumerCount());
+        json.ascii(",\"oldest_pending_ms\":" + group.oldestPendingMs());
+        if (group.waiting() != null) {
+            json.ascii(",\"waiting\":").number(group.waitingCount());
+        }
         return group.trouble().isEmpty() ? json : json.ascii(",\"trouble\":").string(group.trouble());
     }
 
@@ -120,6 +124,9 @@ public final class GroupJson {
     /** @param start the beginning of the object, up to its next field */
     public static JsonOut settled(String start, Groups.Settled settled, GroupRequest request) {
         JsonOut json = new JsonOut(128).ascii(start).ascii("\"count\":").number(settled.count());
+        if (settled.dead() > 0) {
+            json.ascii(",\"dead\":").number(settled.dead());
+        }
         return json.ascii(",\"ignored\":")
                 .value(request.asWritten(settled.ignored()))
                 .ascii("}");
@@ -139,6 +146,9 @@ public final class GroupJson {
             json.ascii(",\"due_in_ms\":" + (event.dueInMs() < 0 ? "null" : Long.toString(event.dueInMs())));
             if (!event.reason().isEmpty()) {
                 json.ascii(",\"reason\":").string(event.reason());
+            }
+            if (!event.failure().isEmpty()) {
+                json.ascii(",\"last_failure\":").string(event.failure());
             }
             json.ascii("}");
             separator = ",{";

@@ -170,16 +170,35 @@ public final class GroupRequest {
     private Settle settle(Verb verb, String first, String consumer) {
         allow(
                 switch (verb) {
-                    case RELEASE -> List.of(first, "ids", "delay");
+                    case RELEASE -> List.of(first, "ids", "delay", "reason", "untried", "rest_untried");
                     case REJECT -> List.of(first, "ids", "reason");
                     default -> List.of(first, "ids");
                 });
-        return new Settle(verb, consumer, ids("ids"), durationMs("delay", GroupLimits.DELAY_MS_MAX), text("reason"));
+        return new Settle(
+                verb,
+                consumer,
+                ids("ids"),
+                durationMs("delay", GroupLimits.DELAY_MS_MAX),
+                text("reason"),
+                flag("untried"),
+                flag("rest_untried") ? Settle.Rest.UNTRIED : Settle.Rest.STAYS);
+    }
+
+    /** A consumer's leave in a body. */
+    Settle leave() {
+        allow(List.of("consumer", "forget"));
+        return Settle.untried(consumer(), List.of(), flag("forget") ? Settle.Rest.LEAVES_FOR_GOOD : Settle.Rest.LEAVES);
+    }
+
+    /** A leave on a socket, which holds these events. Another socket may have the same consumer's name. */
+    public Settle leave(String consumer, List<Position> held) {
+        allow(List.of("type", "forget"));
+        return Settle.untried(consumer, held, flag("forget") ? Settle.Rest.LEAVES_FOR_GOOD : Settle.Rest.STAYS);
     }
 
     /** Ids of this request, as the client has written them. */
     List<String> asWritten(List<Position> ids) {
-        return ids.stream().map(id -> written.getOrDefault(id, id.entryId())).toList();
+        return ids.stream().map(written::get).filter(Objects::nonNull).toList();
     }
 
     // ---- the fields
@@ -216,6 +235,14 @@ public final class GroupRequest {
             return text;
         }
         throw wrong(name, value, "a string");
+    }
+
+    private boolean flag(String name) {
+        Object value = Objects.requireNonNullElse(fields.get(name), false);
+        if (value instanceof Boolean flag) {
+            return flag;
+        }
+        throw wrong(name, value, "true or false");
     }
 
     private @Nullable Long durationMs(String name, long msMax) {

@@ -65,6 +65,14 @@ public final class GroupRoutes {
         });
     }
 
+    public void leave(Exchange exchange, GroupId group) {
+        GroupRequest.collect(
+                exchange,
+                request -> exchange.on(
+                        backend.groups().settle(group, request.leave()),
+                        settled -> exchange.json(200, GroupJson.settled("{", settled, request))));
+    }
+
     public void pending(Exchange exchange, GroupId group) {
         Parameters parameters = Parameters.of(exchange.target.query(), PENDING);
         String after = parameters.text("after");
@@ -78,7 +86,8 @@ public final class GroupRoutes {
                 Position.MAX,
                 consumer,
                 0,
-                (int) parameters.number("limit", PENDING_LIMIT_DEFAULT, 1, GroupLimits.EVENTS_MAX));
+                (int) parameters.number("limit", PENDING_LIMIT_DEFAULT, 1, GroupLimits.EVENTS_MAX),
+                true);
         exchange.on(backend.groups().pending(group, query), page -> exchange.json(200, GroupJson.pending(page)));
     }
 }

@@ -134,10 +134,12 @@ public final class StripeOpening {
     /** Notes the newest entry that was found as acknowledged. */
     void noteNewest() {
         Position entry = last == null ? Position.ZERO : last.entry();
+        // A stop of the machine may have taken the whole note.
+        boolean wasCertain = acknowledged.ordinal() >= 0 && acknowledged.isCertain();
         if (acknowledged.ordinal() < 0 || entry.isAfter(acknowledged.entry())) {
             acknowledged.acknowledged(entry, last == null ? 0 : last.ordinal());
         }
-        acknowledged.certain(lost.equals(Position.ZERO) || acknowledged.isCertain());
+        acknowledged.certain(lost.equals(Position.ZERO) || wasCertain);
     }
 
     private boolean isLastKnown() {

@@ -25,6 +25,11 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
     private static final int SAMPLE_EVENTS = 1_000;
     private static final long SAMPLE_BYTES = 256 << 10;
 
+    /** The lag with entries below the position that were never delivered. */
+    GroupLag plus(long waiting) {
+        return new GroupLag(read == null ? null : Math.max(0, read - waiting), lag == null ? null : lag + waiting);
+    }
+
     /** Gives the lags of some groups in their order. Only one sample is on the heap at a time. */
     static Future<List<GroupLag>> ofAll(Answer answer, Reads reads, List<GroupInfo> groups) {
         Promise<List<GroupLag>> done = Promise.promise();

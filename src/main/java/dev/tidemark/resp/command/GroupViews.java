@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The commands that show groups: {@code XPENDING}, and their parts of {@code XINFO}. Dead events aren't shown. */
+/** The commands that show groups: {@code XPENDING}, and their parts of {@code XINFO}. Dead and waiting events aren't shown. */
 final class GroupViews {
     private static final int RANGE_WORDS_MIN = 6;
     private static final int RANGE_WORDS_MAX = 9;
@@ -83,15 +83,21 @@ final class GroupViews {
                 (int) Math.min(count, GroupLimits.KEPT_MAX));
     }
 
+    private static long delivered(GroupInfo group) {
+        return group.pending() - group.waitingCount();
+    }
+
     private static Future<Void> summary(Answer answer, GroupInfo group) {
-        answer.out.array(4).number(group.pending());
-        if (group.pending() == 0) {
+        answer.out.array(4).number(delivered(group));
+        if (delivered(group) == 0) {
             answer.out.none();
             answer.out.none();
             answer.out.noArray();
             return Future.succeededFuture();
         }
-        answer.out.id(group.firstPending()).id(group.lastPending());
+        GroupInfo.Waiting waiting = group.waiting();
+        answer.out.id(waiting == null ? group.firstPending() : waiting.firstOther());
+        answer.out.id(waiting == null ? group.lastPending() : waiting.lastOther());
         return new LongReply(answer)
                 .array(
                         group.consumers().stream()
@@ -117,13 +123,14 @@ final class GroupViews {
                 .array(all, (group, out) -> {
                     out.map(6).text("name").text(group.id().name());
                     out.text("consumers").number(group.consumerCount());
-                    out.text("pending").number(group.pending());
+                    out.text("pending").number(delivered(group));
                     place(group, lags.next(), out);
                 })
                 .write();
     }
 
-    private static void place(GroupInfo group, GroupLag lag, ReplyWriter out) {
+    private static void place(GroupInfo group, GroupLag ofPosition, ReplyWriter out) {
+        GroupLag lag = ofPosition.plus(group.waitingCount());
         out.text("last-delivered-id").id(group.position());
         out.text("entries-read").numberOrNone(lag.read());
         out.text("lag").numberOrNone(lag.lag());

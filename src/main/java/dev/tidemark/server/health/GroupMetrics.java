@@ -37,8 +37,9 @@ final class GroupMetrics {
                 asked.size() - known.size());
         known.stream()
                 .flatMap(List::stream)
-                .sorted(Comparator.comparingLong(
-                        (GroupInfo group) -> -Objects.requireNonNullElse(group.behindMs(), 0L)))
+                .sorted(Comparator.comparingLong((GroupInfo group) -> -Math.max(
+                        Objects.requireNonNullElse(group.behindMs(), 0L),
+                        Objects.requireNonNullElse(group.oldestPendingMs(), 0L))))
                 .limit(GROUPS_MAX)
                 .forEach(group -> out.labelled(
                         "stream",
@@ -69,6 +70,13 @@ final class GroupMetrics {
                     behindMs / 1e3);
         }
         out.gauge("tidemark_group_pending_events", "Events that are given out and not acknowledged", group.pending());
+        Long oldestMs = group.oldestPendingMs();
+        if (oldestMs != null) {
+            out.gauge("tidemark_group_oldest_pending_seconds", "Age of the oldest pending event", oldestMs / 1e3);
+        }
+        if (group.waiting() != null) {
+            out.gauge("tidemark_group_waiting_events", "Pending events that wait for their key", group.waitingCount());
+        }
         out.gauge("tidemark_group_dead_events", "Dead letters of the group", group.dead());
         out.counter(
                 "tidemark_group_acknowledged_events",

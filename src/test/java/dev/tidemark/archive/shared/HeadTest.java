@@ -65,7 +65,8 @@ class HeadTest {
                 adopted ? new StreamRecord.KeyEnds(number(random), position(random)) : null,
                 null,
                 random.nextBoolean() ? null : new StreamRecord.Life(number(random), number(random)),
-                number(random));
+                number(random),
+                0);
     }
 
     @Test

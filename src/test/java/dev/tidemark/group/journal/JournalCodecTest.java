@@ -44,16 +44,37 @@ class JournalCodecTest {
         return List.of("a", "w \"1\"", "größe/\uD83D\uDE00", "\\", "+ -").get(random.nextInt(5));
     }
 
+    private static GroupSettings settings(Random random) {
+        int order = random.nextInt(3);
+        return new GroupSettings(
+                random.nextBoolean() ? Units.NONE : 1 + random.nextInt(100_000),
+                random.nextBoolean() ? Units.NONE : 1 + random.nextInt(100),
+                1 + random.nextInt(100_000),
+                order == 0,
+                random.nextBoolean() ? null : "@.a == \"b\"",
+                random.nextBoolean(),
+                order == 1 ? "@['a b'][0]" : null);
+    }
+
+    private static Change hold(Random random) {
+        List<Position> ids = ids(random);
+        return new Change.Hold(
+                new Mark(
+                        text(random),
+                        State.values()[random.nextInt(State.values().length)],
+                        random.nextLong(),
+                        random.nextLong(),
+                        random.nextLong(),
+                        random.nextLong(),
+                        text(random),
+                        random.nextBoolean() ? "" : text(random)),
+                ids,
+                random.longs(random.nextBoolean() ? 0 : ids.size()).boxed().toList());
+    }
+
     private static Change change(Random random) {
         return switch (random.nextInt(9)) {
-            case 0 ->
-                new Change.Define(new GroupSettings(
-                        random.nextBoolean() ? Units.NONE : 1 + random.nextInt(100_000),
-                        random.nextBoolean() ? Units.NONE : 1 + random.nextInt(100),
-                        1 + random.nextInt(100_000),
-                        random.nextBoolean(),
-                        random.nextBoolean() ? null : "@.a == \"b\"",
-                        random.nextBoolean()));
+            case 0 -> new Change.Define(settings(random));
             case 1 -> new Change.Drop();
             case 2 ->
                 new Change.Place(
@@ -62,17 +83,7 @@ class JournalCodecTest {
                         random.nextLong(),
                         random.nextBoolean());
             case 3 -> new Change.Count(new Tally(random.nextLong(), random.nextInt(), 0, random.nextLong()));
-            case 4 ->
-                new Change.Hold(
-                        new Mark(
-                                text(random),
-                                State.values()[random.nextInt(State.values().length)],
-                                random.nextLong(),
-                                random.nextLong(),
-                                random.nextLong(),
-                                random.nextLong(),
-                                text(random)),
-                        ids(random));
+            case 4 -> hold(random);
             case 5 -> new Change.Forget(ids(random));
             case 6 -> new Change.Join(text(random));
             case 7 ->

@@ -589,4 +589,29 @@ class GroupRoutesIT {
             }
         }
     }
+
+    @Test
+    void consumersNameFailuresAndLeaveWithoutUsingUpDeliveries() throws Exception {
+        GroupCaller group = filled("leaving", 4, "{'max_deliveries':1}");
+        try (ConsumerSocket socket = group.socket("consumer=a&max=9")) {
+            socket.send("{'type':'release','reason':'it broke','ids':"
+                    + ids(socket.events(4).subList(0, 1)) + "}");
+            assertEquals(1, socket.next("settled").getInteger("dead"));
+            socket.send("{'type':'leave','forget':true}");
+            assertEquals(3, socket.next("settled").getInteger("count"));
+            assertEquals(0, group.show().getInteger("consumer_count"));
+            assertEquals(List.of(1, 1, 1), field(group.take("b", 9, "0s"), "deliveries"));
+        }
+        assertEquals(3, expect(200, group.post("leave", "{'consumer':'b'}")).getInteger("count"));
+        assertEquals(1, group.show().getInteger("consumer_count"));
+        assertEquals(List.of("it broke"), field(group.pending("?dead=true"), "last_failure"));
+        assertEquals(
+                "untried",
+                expect(400, group.post("release", "{'consumer':'b','ids':[],'untried':1}"))
+                        .getString("parameter"));
+        Awaitility.await()
+                .until(() -> api().get("/metrics")
+                        .text()
+                        .contains("tidemark_group_oldest_pending_seconds{stream=\"leaving\""));
+    }
 }

@@ -1,0 +1,57 @@
+package dev.tidemark.event.filter;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/**
+ * Finds the key of an event in its payload. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written.
+ * It stands for the first 64 bits of its SHA-256, which journals store. A collision only makes two keys take turns. One thread at a time.
+ */
+public final class KeyPath {
+    public static final String SETTING = "order_key";
+
+    /** The key that all events without one share. */
+    public static final long NONE = 0;
+
+    static final String EXAMPLE = "@.user.id or @['order-id']";
+
+    private final String text;
+    private final PathTree path;
+    private final Payload payload;
+    private final MessageDigest digest;
+
+    KeyPath(String text, PathTree root, PathTree path) {
+        this.text = text;
+        this.path = path;
+        payload = new Payload(root);
+        try {
+            digest = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    /** @throws dev.tidemark.event.id.Problem bad request, with the place, the cause and an example */
+    public static KeyPath parse(String text) {
+        return FilterParser.keyPath(text);
+    }
+
+    /** The path as it was written. */
+    public String text() {
+        return text;
+    }
+
+    /** The key of a payload, which is {@code length} bytes of {@code source}. */
+    public long key(String type, byte[] source, int from, int length) {
+        payload.load(type, source, from, from + length);
+        Value value = payload.at(path);
+        long key = NONE;
+        if (value.isScalar()) {
+            digest.update(value.bytes, value.from, value.to - value.from);
+            key = ByteBuffer.wrap(digest.digest()).getLong();
+        }
+        payload.unload();
+        return key;
+    }
+}

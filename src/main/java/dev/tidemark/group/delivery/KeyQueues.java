@@ -1,0 +1,109 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.State;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pending events of a group with {@code order_key}, by key. Keeps the rule: an event is delivered only if it is the lowest pending event
+ * of its key, and no event of that key is held. One event loop.
+ */
+final class KeyQueues {
+    /** Heap of an event whose key has no other, roughly. */
+    static final int EVENT_BYTES = 190;
+
+    private final Map<Long, Queue> queues = new HashMap<>();
+    private final Set<Kept> due;
+    private int waiting;
+
+    private static final class Queue {
+        final NavigableMap<Position, Kept> events = new TreeMap<>();
+
+        /** More than one only if a journal has lost records. */
+        int held;
+
+        /** The event that is among the due ones. */
+        @Nullable
+        Kept offered;
+    }
+
+    /** The first event of a key, and the number of its pending events. */
+    record Backlog(Position first, int events) {}
+
+    /** @param due gets the events that the rule allows, and that have no delay */
+    KeyQueues(Set<Kept> due) {
+        this.due = due;
+    }
+
+    void add(Kept kept) {
+        Queue queue = queues.computeIfAbsent(kept.key, first -> new Queue());
+        queue.events.put(kept.id, kept);
+        count(queue, kept, 1);
+    }
+
+    void remove(Kept kept) {
+        Queue queue = queueOf(kept);
+        queue.events.remove(kept.id);
+        count(queue, kept, -1);
+        if (queue.events.isEmpty()) {
+            queues.remove(kept.key);
+        }
+    }
+
+    /** Notes that the delay of an event is over. */
+    void delayEnded(Kept kept) {
+        offerFirst(queueOf(kept));
+    }
+
+    private Queue queueOf(Kept kept) {
+        return Objects.requireNonNull(queues.get(kept.key));
+    }
+
+    private void count(Queue queue, Kept kept, int step) {
+        queue.held += kept.mark.state() == State.HELD ? step : 0;
+        waiting += kept.isWaiting() ? step : 0;
+        offerFirst(queue);
+    }
+
+    private void offerFirst(Queue queue) {
+        Kept first = queue.held > 0 || queue.events.isEmpty()
+                ? null
+                : queue.events.firstEntry().getValue();
+        Kept next = first == null || first.mark.state() == State.DELAYED ? null : first;
+        if (next == queue.offered) {
+            return;
+        }
+        if (queue.offered != null) {
+            due.remove(queue.offered);
+        }
+        if (next != null) {
+            due.add(next);
+        }
+        queue.offered = next;
+    }
+
+    /** True if the rule allows an event, which needn't be pending yet. */
+    boolean allows(long key, Position id) {
+        Queue queue = queues.get(key);
+        return queue == null || (queue.held == 0 && !queue.events.firstKey().isBefore(id));
+    }
+
+    /** Number of events in {@link State#WAITING}. */
+    int waiting() {
+        return waiting;
+    }
+
+    /** The key with the most pending events. There must be one. */
+    Backlog longest() {
+        Queue longest = Collections.max(queues.values(), Comparator.comparingInt(queue -> queue.events.size()));
+        return new Backlog(longest.events.firstKey(), longest.events.size());
+    }
+}

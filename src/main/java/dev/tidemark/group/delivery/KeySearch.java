@@ -1,0 +1,107 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.State;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.Mark;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Moves the position of a group with {@code order_key} on, until a take has enough events of free keys. Every event that is passed begins as
+ * waiting, and {@link KeyQueues} makes it due in its turn. So takes deliver only due events. One event loop.
+ */
+final class KeySearch {
+    private final Group group;
+    private final Verbs verbs;
+    private final KeyQueues queues;
+    private final KeyPath path;
+    private final WaitingCopies copies;
+
+    KeySearch(Group group, Verbs verbs, WaitingCopies copies) {
+        this.group = group;
+        this.verbs = verbs;
+        this.copies = copies;
+        queues = Objects.requireNonNull(group.keys);
+        path = KeyPath.parse(Objects.requireNonNull(group.settings.orderKey()));
+    }
+
+    /**
+     * Passes events that the feed has read. True if the take could use another page.
+     *
+     * @param gaps gets the gaps that are passed. A take that only watches passes none
+     */
+    boolean advance(Feed feed, Take take, List<Gap> gaps) {
+        Offer offer = Offer.of(group, take);
+        Step step = new Step(offer, take);
+        if (offer.room() == 0 || step.isFull()) {
+            return false;
+        }
+        if (feed.hasNews()) {
+            Feed.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            verbs.pass(passed, new Change.Hold(Mark.WAITING, step.ids, step.keys), false);
+            gaps.addAll(passed.gaps);
+        }
+        return !feed.hasNews() && !step.isFull();
+    }
+
+    /** The events that one call passes. */
+    private final class Step implements Feed.Gate {
+        final List<Position> ids = new ArrayList<>();
+        final List<Long> keys = new ArrayList<>();
+        private final Set<Long> seen = new HashSet<>();
+        private int roomToPass = group.roomToPass();
+        private int roomToKeep = group.roomToKeep();
+        private int eventsWanted;
+        private long bytesWanted;
+
+        Step(Offer offer, Take take) {
+            eventsWanted = Math.max(1, take.max()) - offer.due().size();
+            bytesWanted = Math.max(1, take.bytesMax());
+            for (Kept kept : offer.due()) {
+                Slice copy = copies.find(kept.id);
+                bytesWanted -= copy == null ? 0 : copy.jsonBytes();
+            }
+        }
+
+        boolean isFull() {
+            return eventsWanted <= 0 || bytesWanted <= 0;
+        }
+
+        @Override
+        public boolean admits(Chunk chunk, int index) {
+            Position id = chunk.position(index);
+            if (isFull() || !makesRoomFor(id)) {
+                return false;
+            }
+            long key = path.key(chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+            if (seen.add(key) && queues.allows(key, id)) {
+                eventsWanted--;
+                bytesWanted -= chunk.jsonLength(index);
+            }
+            ids.add(id);
+            keys.add(key);
+            copies.add(id, new Slice(chunk, index, index + 1));
+            return true;
+        }
+
+        private boolean makesRoomFor(Position id) {
+            Kept again = group.hasPendingAbove() ? group.pending.get(id) : null;
+            roomToPass--;
+            if (again != null) {
+                // The acknowledgement of a held event would take it out of the replay.
+                return again.mark.state() != State.HELD;
+            }
+            roomToKeep -= group.dead.containsKey(id) ? 0 : 1;
+            return roomToPass >= 0 && roomToKeep >= 0;
+        }
+    }
+}
