@@ -96,6 +96,8 @@ auth:
     claim: tidemark
     # Only scopes that begin with this text count, such as tidemark. for tidemark.read:orders/. none: scopes have no prefix.
     scope_prefix: none
+    # true: the scope manage:chat/, or "manage": ["chat/"], allows changing and deleting those streams. false: it is ignored.
+    manage: false
 
 redis:
   # An external Redis (6.2 or later) or Valkey: redis://, rediss:// or unix://. With Sentinels, which know the

@@ -437,7 +437,7 @@ components:
           ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
           reason: {type: string, maxLength: 200}
     retry:
-      summary: Make these dead letters due, or without `ids` all. Needs `admin`.
+      summary: Make these dead letters due, or without `ids` all. Needs `manage`.
       payload:
         type: object
         required: [type]

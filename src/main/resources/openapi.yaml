@@ -835,7 +835,7 @@ paths:
       tags: [groups]
       summary: Delete all groups of a stream
       description: |
-        Also works if their state can't be read. Needs `admin`.
+        Also works if their state can't be read. Needs `manage`.
       responses:
         '204':
           description: The stream has no groups.
@@ -869,7 +869,7 @@ paths:
       tags: [groups]
       summary: Create a group, or change its settings
       description: |
-        Each worker may send this at its start, because `after` counts only at creation. Needs `consume`. With `admin`, the named settings
+        Each worker may send this at its start, because `after` counts only at creation. Needs `consume`. With `manage`, the named settings
         are merged into those of an existing group. Without it, a setting that differs gets 403. `filter` is fixed at creation.
       requestBody:
         required: false
@@ -903,7 +903,7 @@ paths:
       tags: [groups]
       summary: Delete a group with its pending events and dead letters
       description: |
-        Needs `admin`.
+        Needs `manage`.
       responses:
         '204':
           description: The group is gone.
@@ -1100,7 +1100,7 @@ paths:
       tags: [groups]
       summary: Make dead letters due again
       description: |
-        Their count of deliveries begins anew. Needs `admin`.
+        Their count of deliveries begins anew. Needs `manage`.
       requestBody:
         required: false
         content:
@@ -1129,7 +1129,7 @@ paths:
       tags: [groups]
       summary: Set a group's position
       description: |
-        Pending events stay. Needs `admin`.
+        Pending events stay. Needs `manage`.
       requestBody:
         required: true
         content:

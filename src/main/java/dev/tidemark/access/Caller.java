@@ -64,9 +64,16 @@ public final class Caller {
         return grant().rights().admin();
     }
 
+    /** True if the client may change and delete a stream and its groups. */
+    public boolean mayManage(StreamName name) {
+        return grant().rights().mayManage(name);
+    }
+
     /** True if there is a stream that the client may append to. */
     public boolean isWriter() {
-        return isAdmin() || !grant().rights().write().isEmpty();
+        return isAdmin()
+                || !grant().rights().write().isEmpty()
+                || !grant().rights().manage().isEmpty();
     }
 
     /** Prefixes of the names of streams that the client may know of. */
@@ -104,6 +111,12 @@ public final class Caller {
             if (!rights.mayConsume(name)) {
                 throw new Problem(
                         Problem.Kind.FORBIDDEN, "this token has no right to consume stream '" + name.value() + "'");
+            }
+        } else if (right == Right.MANAGE) {
+            if (!rights.mayManage(name)) {
+                throw new Problem(
+                        Problem.Kind.FORBIDDEN,
+                        "this needs a token with the right 'admin', or 'manage' for stream '" + name.value() + "'");
             }
         } else {
             must(right);

@@ -20,13 +20,21 @@ import org.jspecify.annotations.Nullable;
 final class ClaimedRights {
     private ClaimedRights() {}
 
-    /** The rights in a token's claims; null if the claim is missing, or has no scope for us. */
-    static @Nullable Rights of(JsonObject claims, String path, String scopePrefix) {
+    /**
+     * The rights in a token's claims; null if the claim is missing, or has no scope for us.
+     *
+     * @param manages false to pass over the right to manage, which other services use as a scope too
+     */
+    static @Nullable Rights of(JsonObject claims, String path, String scopePrefix, boolean manages) {
         Object claim = find(claims, path);
         if (claim instanceof String text) {
-            return text.stripLeading().startsWith("{") ? ofJson(text) : ofScopes(List.of(text.split(" ")), scopePrefix);
+            return text.stripLeading().startsWith("{")
+                    ? ofJson(text, manages)
+                    : ofScopes(List.of(text.split(" ")), scopePrefix, manages);
         }
-        return claim instanceof JsonObject object ? ofObject(object) : ofScopes(texts(claim), scopePrefix);
+        return claim instanceof JsonObject object
+                ? ofObject(object, manages)
+                : ofScopes(texts(claim), scopePrefix, manages);
     }
 
     /** Follows a path. Names may have dots of their own, as URLs do, so the whole name is tried first. */
@@ -40,29 +48,31 @@ final class ClaimedRights {
         return found;
     }
 
-    private static @Nullable Rights ofJson(String text) {
+    private static @Nullable Rights ofJson(String text, boolean manages) {
         try {
-            return ofObject(new JsonObject(text));
+            return ofObject(new JsonObject(text), manages);
         } catch (DecodeException e) {
             return null;
         }
     }
 
-    private static Rights ofObject(JsonObject rights) {
+    private static Rights ofObject(JsonObject rights, boolean manages) {
         return new Rights(
                 texts(rights.getValue("read")),
                 texts(rights.getValue("write")),
                 texts(rights.getValue("consume")),
+                manages ? texts(rights.getValue("manage")) : List.of(),
                 Boolean.TRUE.equals(rights.getValue("admin")),
                 Boolean.TRUE.equals(rights.getValue("metrics")));
     }
 
-    private static @Nullable Rights ofScopes(List<String> all, String prefix) {
+    private static @Nullable Rights ofScopes(List<String> all, String prefix, boolean manages) {
         List<String> ours = behind(prefix, all);
         Rights rights = new Rights(
                 behind("read:", ours),
                 behind("write:", ours),
                 behind("consume:", ours),
+                manages ? behind("manage:", ours) : List.of(),
                 ours.contains("admin"),
                 ours.contains("metrics"));
         return rights.isEmpty() ? null : rights;

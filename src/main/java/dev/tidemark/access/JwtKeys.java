@@ -32,7 +32,7 @@ final class JwtKeys {
         AUDIENCE("its aud lacks that of auth.jwt.audience"),
         TIME("it is expired or not valid yet (exp, nbf, iat)"),
         NO_RIGHTS(
-                "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix");
+                "it has no rights in the claim that auth.jwt.claim names, or its scopes don't begin with auth.jwt.scope_prefix; 'manage' counts only with auth.jwt.manage");
 
         final String reason;
 
@@ -118,7 +118,7 @@ final class JwtKeys {
             throw new RefusedException(refusal(checked.cause()));
         }
         JsonObject claims = Objects.requireNonNull(checked.result().attributes().getJsonObject("accessToken"));
-        Rights rights = ClaimedRights.of(claims, options.claim(), options.scopePrefix());
+        Rights rights = ClaimedRights.of(claims, options.claim(), options.scopePrefix(), options.manages());
         if (rights == null) {
             throw new RefusedException(Refusal.NO_RIGHTS);
         }

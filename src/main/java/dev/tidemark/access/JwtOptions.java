@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param leewaySeconds difference between the clocks that is tolerated
  * @param claim name of the claim that holds the rights, or a path to it with dots
  * @param scopePrefix text that stands before each scope that is meant for us; may be empty
+ * @param manages true if a token can have the right to manage
  */
 public record JwtOptions(
         URI keys,
@@ -19,7 +20,8 @@ public record JwtOptions(
         @Nullable String audience,
         int leewaySeconds,
         String claim,
-        String scopePrefix) {
+        String scopePrefix,
+        boolean manages) {
     /** Leaves a check out on purpose. */
     static final String ANY = "any";
 

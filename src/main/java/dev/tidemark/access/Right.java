@@ -8,7 +8,9 @@ public enum Right {
     WRITE,
     /** To create consumer groups of a stream, and to take and settle their events. Includes {@link #READ}. */
     CONSUME,
-    /** To change, delete, fold and verify streams. */
+    /** To change and delete a stream and its groups. Includes {@link #WRITE} and {@link #CONSUME}. */
+    MANAGE,
+    /** To do everything: also to adopt, import, fold, verify and back up streams. */
     ADMIN,
     /** To see the figures of the server. */
     METRICS

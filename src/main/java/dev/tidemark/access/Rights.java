@@ -10,10 +10,17 @@ import java.util.stream.Stream;
  * @param read prefixes of the names of streams that may be read; an empty prefix means all streams
  * @param write prefixes of the names of streams that may be appended to
  * @param consume prefixes of the names of streams whose groups may be used; these streams may be read too
+ * @param manage prefixes of the names of streams that may be changed and deleted; these have the three rights above too
  * @param admin true if everything is allowed
  * @param metrics true if the figures of the server may be seen
  */
-public record Rights(List<String> read, List<String> write, List<String> consume, boolean admin, boolean metrics) {
+public record Rights(
+        List<String> read,
+        List<String> write,
+        List<String> consume,
+        List<String> manage,
+        boolean admin,
+        boolean metrics) {
     static final Rights ALL = new Rights(List.of(""), List.of(""), true, true);
     static final Rights NONE = new Rights(List.of(), List.of(), false, false);
 
@@ -21,6 +28,12 @@ public record Rights(List<String> read, List<String> write, List<String> consume
         read = List.copyOf(read);
         write = List.copyOf(write);
         consume = List.copyOf(consume);
+        manage = List.copyOf(manage);
+    }
+
+    /** Rights without {@code manage}. */
+    public Rights(List<String> read, List<String> write, List<String> consume, boolean admin, boolean metrics) {
+        this(read, write, consume, List.of(), admin, metrics);
     }
 
     /** Rights without {@code consume}. */
@@ -36,19 +49,26 @@ public record Rights(List<String> read, List<String> write, List<String> consume
     List<String> readable() {
         return admin
                 ? ALL.read
-                : Stream.concat(read.stream(), consume.stream()).distinct().toList();
+                : Stream.of(read, consume, manage)
+                        .flatMap(List::stream)
+                        .distinct()
+                        .toList();
     }
 
     boolean mayRead(StreamName name) {
-        return admin || covers(read, name) || covers(consume, name);
+        return mayManage(name) || covers(read, name) || covers(consume, name);
     }
 
     boolean mayConsume(StreamName name) {
-        return admin || covers(consume, name);
+        return mayManage(name) || covers(consume, name);
     }
 
     boolean mayWrite(StreamName name) {
-        return admin || covers(write, name);
+        return mayManage(name) || covers(write, name);
+    }
+
+    boolean mayManage(StreamName name) {
+        return admin || covers(manage, name);
     }
 
     boolean maySeeMetrics() {

@@ -44,7 +44,8 @@ final class Tokens {
     static final long NEVER = Units.NONE;
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-    static final List<String> FIELDS = List.of("sha256", "read", "write", "consume", "admin", "metrics", "expires");
+    static final List<String> FIELDS =
+            List.of("sha256", "read", "write", "consume", "manage", "admin", "metrics", "expires");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
     private static final String PREFIX = "tdm_";
 
@@ -136,6 +137,7 @@ final class Tokens {
                 prefixes(fields, "read"),
                 prefixes(fields, "write"),
                 prefixes(fields, "consume"),
+                prefixes(fields, "manage"),
                 flag(fields, "admin"),
                 flag(fields, "metrics"));
         return new Entry(span.name(), hash, rights, expires(fields.get("expires")));
@@ -224,6 +226,7 @@ final class Tokens {
         text.append(rights.read().isEmpty() ? "" : ", read: " + list(rights.read()));
         text.append(rights.write().isEmpty() ? "" : ", write: " + list(rights.write()));
         text.append(rights.consume().isEmpty() ? "" : ", consume: " + list(rights.consume()));
+        text.append(rights.manage().isEmpty() ? "" : ", manage: " + list(rights.manage()));
         text.append(rights.admin() ? ", admin: true" : "").append(rights.metrics() ? ", metrics: true" : "");
         text.append(entry.expiresMs() == NEVER ? "" : ", expires: \"" + Instant.ofEpochMilli(entry.expiresMs()) + "\"");
         return text.append("}").toString();

@@ -85,14 +85,22 @@ final class TokenCommand implements Runnable {
                                     "Allow reading streams with this prefix, and using their consumer groups. May be repeated.")
                     @Nullable
                     List<String> consume,
+            @Option(
+                            names = "--manage",
+                            paramLabel = "PREFIX",
+                            description =
+                                    "Allow reading, writing, consuming, changing and deleting streams with this prefix. May be repeated.")
+                    @Nullable
+                    List<String> manage,
             @Option(names = "--admin", description = "Allow everything.") boolean admin,
             @Option(names = "--metrics", description = "Allow reading /metrics.") boolean metrics,
             @Option(names = "--expires", paramLabel = "AGE", description = "Lifetime of the token, such as 90d.")
                     @Nullable
                     String expires) {
-        Rights rights = new Rights(orNone(read), orNone(write), orNone(consume), admin, metrics);
+        Rights rights = new Rights(orNone(read), orNone(write), orNone(consume), orNone(manage), admin, metrics);
         if (rights.isEmpty()) {
-            throw CommandFailure.usage("a token needs a right: --read, --write, --consume, --metrics or --admin");
+            throw CommandFailure.usage(
+                    "a token needs a right: --read, --write, --consume, --manage, --metrics or --admin");
         }
         String token = edit(tokens -> tokens.create(name, rights, expiry(expires)));
         terminal.print(token + "\n");
@@ -122,7 +130,8 @@ final class TokenCommand implements Runnable {
             terminal.print(token.name() + (rights.admin() ? "  admin" : "") + (rights.metrics() ? "  metrics" : "")
                     + (rights.read().isEmpty() ? "" : "  read " + names(rights.read()))
                     + (rights.write().isEmpty() ? "" : "  write " + names(rights.write()))
-                    + (rights.consume().isEmpty() ? "" : "  consume " + names(rights.consume())) + expires + "\n");
+                    + (rights.consume().isEmpty() ? "" : "  consume " + names(rights.consume()))
+                    + (rights.manage().isEmpty() ? "" : "  manage " + names(rights.manage())) + expires + "\n");
         }
         terminal.flush();
         if (!leftOut.isEmpty()) {

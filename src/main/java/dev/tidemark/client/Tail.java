@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param next null unless the search of a filter has stopped early. Then older matches are in the range {@link ReadRange#before} this
  *     cursor, to be read {@link ReadRange#newestFirst}
  * @param gaps those that the search of a filter has met, oldest first
- * @param incomparable see {@link EventReader#incomparable}
  */
 public record Tail(
         List<Event> events,
@@ -23,19 +22,7 @@ public record Tail(
         String cursor,
         List<Integer> missingMembers,
         @Nullable String next,
-        List<Gap> gaps,
-        long incomparable) {
-    /** A tail whose filter could compare every value. */
-    public Tail(
-            List<Event> events,
-            boolean complete,
-            String cursor,
-            List<Integer> missingMembers,
-            @Nullable String next,
-            List<Gap> gaps) {
-        this(events, complete, cursor, missingMembers, next, gaps, 0);
-    }
-
+        List<Gap> gaps) {
     /** A tail without a filter. */
     public Tail(List<Event> events, boolean complete, String cursor, List<Integer> missingMembers) {
         this(events, complete, cursor, missingMembers, null, List.of());
@@ -55,7 +42,6 @@ public record Tail(
                 fields.text("cursor", ""),
                 fields.integers("missing_members"),
                 fields.text("next"),
-                fields.objects("gaps").stream().map(Gap::of).toList(),
-                EventReader.incomparableIn(fields));
+                fields.objects("gaps").stream().map(Gap::of).toList());
     }
 }

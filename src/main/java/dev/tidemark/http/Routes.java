@@ -80,8 +80,8 @@ final class Routes {
         ofStored("record", "/record", backup::record, HttpMethod.GET, HttpMethod.HEAD);
         ofStream("segment", Right.ADMIN, "/segment", backup::segment, HttpMethod.GET);
         plain("stream", Right.READ, "", streams::show, HttpMethod.GET, HttpMethod.HEAD);
-        plain("put", Right.ADMIN, "", streams::put, HttpMethod.PUT);
-        plain("delete", Right.ADMIN, "", streams::delete, HttpMethod.DELETE);
+        plain("put", Right.MANAGE, "", streams::put, HttpMethod.PUT);
+        plain("delete", Right.MANAGE, "", streams::delete, HttpMethod.DELETE);
         groups(new GroupRoutes(backend), consumers);
         at("streams", "/v1/streams", streams::list, HttpMethod.GET, HttpMethod.HEAD);
         at(
@@ -102,18 +102,18 @@ final class Routes {
 
     private void groups(GroupRoutes groups, ConsumerRoutes consumers) {
         plain("groups", Right.READ, "/groups", groups::list, HttpMethod.GET, HttpMethod.HEAD);
-        plain("groups_delete", Right.ADMIN, "/groups", groups::deleteAll, HttpMethod.DELETE);
+        plain("groups_delete", Right.MANAGE, "/groups", groups::deleteAll, HttpMethod.DELETE);
         plain("group", Right.READ, GROUP, ofGroup(groups::show), HttpMethod.GET, HttpMethod.HEAD);
         plain("group_put", Right.CONSUME, GROUP, ofGroup(groups::put), HttpMethod.PUT);
-        plain("group_delete", Right.ADMIN, GROUP, ofGroup(groups::delete), HttpMethod.DELETE);
+        plain("group_delete", Right.MANAGE, GROUP, ofGroup(groups::delete), HttpMethod.DELETE);
         plain("group_take", Right.CONSUME, GROUP + "/take", ofGroup(consumers::take), HttpMethod.POST);
-        plain("group_move", Right.ADMIN, GROUP + "/move", ofGroup(groups::move), HttpMethod.POST);
+        plain("group_move", Right.MANAGE, GROUP + "/move", ofGroup(groups::move), HttpMethod.POST);
         plain("group_leave", Right.CONSUME, GROUP + "/leave", ofGroup(groups::leave), HttpMethod.POST);
         for (Verb verb : Verb.values()) {
             String name = GroupRequest.nameOf(verb);
             plain(
                     "group_" + name,
-                    verb == Verb.RETRY ? Right.ADMIN : Right.CONSUME,
+                    verb == Verb.RETRY ? Right.MANAGE : Right.CONSUME,
                     GROUP + "/" + name,
                     ofGroup((exchange, group) -> groups.settle(exchange, group, verb)),
                     HttpMethod.POST);

@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.Caller;
+import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
@@ -159,8 +160,12 @@ final class StreamRoutes {
         }
         exchange.body.collect("settings", SETTINGS_BYTES_MAX, (body, share) -> {
             exchange.body.release();
-            exchange.on(
-                    ingest.put(name, settings(body)), put -> answer(exchange, put.created() ? 201 : 200, put.stream()));
+            Map<String, @Nullable Object> settings = settings(body);
+            if (ADOPTION.stream().anyMatch(settings::containsKey)) {
+                // An adoption reaches keys of another Redis, whatever the stream's name is.
+                exchange.caller().must(Right.ADMIN);
+            }
+            exchange.on(ingest.put(name, settings), put -> answer(exchange, put.created() ? 201 : 200, put.stream()));
         });
     }
 

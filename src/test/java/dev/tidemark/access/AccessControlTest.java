@@ -69,7 +69,7 @@ class AccessControlTest {
                 .listen(0, "127.0.0.1")
                 .await();
         URI url = URI.create("http://127.0.0.1:" + issuer.actualPort() + "/certs?key=hunter2");
-        return new AccessControl(null, new JwtOptions(url, name, audience, 0, "scope", ""), vertx, clock);
+        return new AccessControl(null, new JwtOptions(url, name, audience, 0, "scope", "", false), vertx, clock);
     }
 
     private void pass(int more) {

@@ -68,6 +68,7 @@ class AccessIT {
     private static String reader;
     private static String writer;
     private static String consumer;
+    private static String manager;
 
     @BeforeAll
     static void start() throws Exception {
@@ -76,6 +77,8 @@ class AccessIT {
         admin = tokens.create("admin", ADMIN, Long.MAX_VALUE);
         reader = tokens.create("reader", ORDERS, Long.MAX_VALUE);
         writer = tokens.create("writer", WRITER, Long.MAX_VALUE);
+        manager = tokens.create(
+                "manager", new Rights(List.of(), List.of(), List.of(), List.of("chat/"), false, false), Long.MAX_VALUE);
         consumer = tokens.create(
                 "consumer", new Rights(List.of(), List.of(), List.of("orders/"), false, false), Long.MAX_VALUE);
         Files.writeString(dir.resolve("tokens.yaml"), "broken: {sha256: 12, reed: [\n", StandardOpenOption.APPEND);
@@ -329,6 +332,12 @@ class AccessIT {
                 String[] parts = line.split(": ", -1);
                 assertEquals(parts[1], outcomes(redis, parts[0]), parts[0]);
             }
+            redis.ask("AUTH", manager);
+            assertEquals("+OK\r\n", redis.line("XGROUP CREATE chat/1 g $ MKSTREAM"));
+            assertEquals("+OK\r\n", redis.line("XGROUP SETID chat/1 g 0"));
+            assertTrue(redis.line("XADD chat/1 1710000000000-* a b").startsWith("-NOPERM"));
+            assertTrue(redis.line("DEL secrets").startsWith("-NOPERM"));
+            assertEquals(":1\r\n", redis.line("DEL chat/1"));
             redis.ask("AUTH", reader);
             redis.send("*5\r\n$4\r\nXADD\r\n$2000000\r\n");
             assertTrue(redis.reply().contains("a request may have 1048576 bytes"));

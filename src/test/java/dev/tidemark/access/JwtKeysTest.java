@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The forms of keys and rights, and the reasons for a refusal. Keys that can't check a signature must never let unsigned tokens in. */
 class JwtKeysTest {
     private static final JwtOptions OPTIONS =
-            new JwtOptions(URI.create("file:/jwks.json"), "https://i/", "us", 30, "tidemark", "");
+            new JwtOptions(URI.create("file:/jwks.json"), "https://i/", "us", 30, "tidemark", "", false);
     private static final Issuer RSA = Issuer.of("r", "RSA", 2048);
     private static final Vertx vertx = Vertx.vertx();
 
@@ -100,14 +100,14 @@ class JwtKeysTest {
     void rightsAreReadInEachForm(String claim, @Nullable String prefix, String claims) {
         assertEquals(
                 new Rights(List.of("a/"), List.of("b"), false, true),
-                ClaimedRights.of(new JsonObject(claims), claim, prefix == null ? "" : prefix));
+                ClaimedRights.of(new JsonObject(claims), claim, prefix == null ? "" : prefix, false));
     }
 
     @Test
     void theRightToConsumeIsReadFromScopesAndObjects() {
         Rights jobs = new Rights(List.of(), List.of(), List.of("jobs/"), false, false);
-        assertEquals(jobs, ClaimedRights.of(new JsonObject("{\"s\":\"openid consume:jobs/\"}"), "s", ""));
-        assertEquals(jobs, ClaimedRights.of(new JsonObject("{\"s\":{\"consume\":[\"jobs/\"]}}"), "s", ""));
+        assertEquals(jobs, ClaimedRights.of(new JsonObject("{\"s\":\"openid consume:jobs/\"}"), "s", "", false));
+        assertEquals(jobs, ClaimedRights.of(new JsonObject("{\"s\":{\"consume\":[\"jobs/\"]}}"), "s", "", false));
     }
 
     @Test
@@ -141,6 +141,17 @@ class JwtKeysTest {
         for (String token :
                 new String[] {part("{}") + "." + claims, part("{\"alg\":\"none\"}") + "." + claims + ".", "", "."}) {
             assertEquals(Refusal.MALFORMED, refusal(none, token));
+        }
+    }
+
+    @Test
+    void theRightToManageCountsOnlyIfTheOperatorSaysSo() {
+        for (Object claim : List.of("read:a/ manage:chat/ admin:b/", "{\"read\":[\"a/\"],\"manage\":[\"chat/\"]}")) {
+            JsonObject claims = JsonObject.of("s", claim);
+            assertEquals(new Rights(List.of("a/"), List.of(), false, false), ClaimedRights.of(claims, "s", "", false));
+            assertEquals(
+                    new Rights(List.of("a/"), List.of(), List.of(), List.of("chat/"), false, false),
+                    ClaimedRights.of(claims, "s", "", true));
         }
     }
 }

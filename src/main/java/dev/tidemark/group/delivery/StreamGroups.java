@@ -177,7 +177,8 @@ final class StreamGroups {
         if (existing == Groups.Existing.COMPARE) {
             throw new Problem(
                     Problem.Kind.FORBIDDEN,
-                    ledger.id(parts.group) + " has other settings; to change them, a token needs the right 'admin'");
+                    ledger.id(parts.group)
+                            + " has other settings; to change them, a token needs the right 'admin' or 'manage'");
         }
         checkFixed(parts.group, "filter", before.filter(), settings.filter());
         checkFixed(parts.group, KeyPath.SETTING, before.orderKey(), settings.orderKey());

@@ -275,7 +275,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         Future<Groups.Settled> settled;
         int weight = 1;
         try {
-            terms.caller().must(verb == Verb.RETRY ? Right.ADMIN : Right.CONSUME, terms.group().stream());
+            terms.caller().must(verb == Verb.RETRY ? Right.MANAGE : Right.CONSUME, terms.group().stream());
             Settle settle = verb == null ? leave(request) : request.settle(verb, terms.consumer());
             weight += settle.ids() == null ? 0 : settle.ids().size();
             settled = apply(settle);

@@ -35,9 +35,9 @@ public final class GroupRoutes {
         exchange.on(backend.groups().show(group), shown -> exchange.json(200, GroupJson.group(shown)));
     }
 
-    /** Each worker may send this at its start. Only an administrator changes a group that exists. */
+    /** Each worker may send this at its start. Only the right to manage changes a group that exists. */
     public void put(Exchange exchange, GroupId group) {
-        Existing existing = exchange.caller().isAdmin() ? Existing.CHANGE : Existing.COMPARE;
+        Existing existing = exchange.caller().mayManage(group.stream()) ? Existing.CHANGE : Existing.COMPARE;
         GroupRequest.collect(
                 exchange,
                 request -> exchange.on(

@@ -45,7 +45,7 @@ final class ClaimCommands {
                     Claim claim = listed.parse();
                     if (claim.position() != null) {
                         // LASTID moves the group.
-                        answer.client.must(Right.ADMIN, id.stream());
+                        answer.client.must(Right.MANAGE, id.stream());
                     }
                     return groups.claim(id, claim);
                 })),

@@ -106,7 +106,7 @@ final class ExpireCommands {
             client.must(Right.WRITE, name);
             return ports.keyspace().names().has(name).map(exists -> exists && expiry.appliesTo(Units.NONE));
         }
-        client.must(Right.ADMIN, name);
+        client.must(Right.MANAGE, name);
         return writes.expire(name, expiry)
                 .compose(applies -> applies && expiry.lifetimeMs() == 0
                         ? writes.delete(name).map(true)

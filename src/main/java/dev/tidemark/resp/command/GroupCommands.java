@@ -96,7 +96,7 @@ final class GroupCommands {
     Future<Void> move(Answer answer) {
         Request request = answer.request;
         var unused = makesStream(request, false);
-        Future<?> moved = change(answer, Right.ADMIN, id -> {
+        Future<?> moved = change(answer, Right.MANAGE, id -> {
             if (request.count() > CREATE_WORDS_MAX - 1) {
                 throw Command.wrongPart(request);
             }
@@ -107,7 +107,7 @@ final class GroupCommands {
 
     /** {@code XGROUP DESTROY key group}. */
     Future<Void> destroy(Answer answer) {
-        NamedGroup group = NamedGroup.at(KEY, answer, groups, Right.ADMIN);
+        NamedGroup group = NamedGroup.at(KEY, answer, groups, Right.MANAGE);
         Future<Integer> deleted = group.call(groups::delete)
                 .map(1)
                 .recover(failure ->

@@ -55,7 +55,7 @@ final class RemoveCommands {
         }
         StreamName name = Client.nameOrNull(answer.request.word(word));
         if (name != null) {
-            answer.client.must(Right.ADMIN, name);
+            answer.client.must(Right.MANAGE, name);
         }
         Future<Integer> deleted = name == null
                 ? Future.succeededFuture(0)

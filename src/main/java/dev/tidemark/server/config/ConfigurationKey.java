@@ -111,6 +111,8 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Text that stands before each scope that is meant for this server; {@code none} for no text. */
     public static final ConfigurationKey<String> AUTH_JWT_SCOPE_PREFIX =
             key("auth.jwt.scope_prefix", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
+    /** True if a JSON Web Token can have the right {@code manage}. */
+    public static final ConfigurationKey<Boolean> AUTH_JWT_MANAGE = key("auth.jwt.manage", ValueForm.flag(), "false");
 
     /** URL of the Redis to use; {@code none} for our own child process in the data directory. */
     public static final ConfigurationKey<String> REDIS_URL = key("redis.url", ConfigurationKey::redisUrl, "none");

@@ -62,7 +62,8 @@ public final class EdgeSettings {
                         (int) (configuration.get(ConfigurationKey.AUTH_JWT_LEEWAY) / 1_000),
                         configuration.get(ConfigurationKey.AUTH_JWT_CLAIM),
                         Objects.requireNonNullElse(
-                                configuration.textOrNull(ConfigurationKey.AUTH_JWT_SCOPE_PREFIX), ""));
+                                configuration.textOrNull(ConfigurationKey.AUTH_JWT_SCOPE_PREFIX), ""),
+                        configuration.get(ConfigurationKey.AUTH_JWT_MANAGE));
     }
 
     /** The settings of HTTP, with a free port if none is named. */

@@ -59,6 +59,7 @@ class TwoNodesIT {
     private static RedisProcess redis;
     private static HttpClient client;
     private static String token;
+    private static String manager;
     private static Server first;
     private static volatile Server second;
 
@@ -74,6 +75,11 @@ class TwoNodesIT {
         client = SelfSigned.client();
         token = new TokensFile(dir.resolve("tokens.yaml"))
                 .create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
+        manager = new TokensFile(dir.resolve("tokens.yaml"))
+                .create(
+                        "manager",
+                        new Rights(List.of(), List.of(), List.of(), List.of("chat-"), false, false),
+                        Long.MAX_VALUE);
         first = node("first", Map.of());
         join();
     }
@@ -133,6 +139,16 @@ class TwoNodesIT {
         HttpResponse<String> answer = client.send(request.build(), BodyHandlers.ofString());
         assertEquals(status, answer.statusCode(), () -> answer + " " + answer.body());
         return answer.body();
+    }
+
+    @Test
+    void theRightToManageHoldsAtEachNode() throws Exception {
+        for (Server node : List.of(first, second)) {
+            HttpRequest.Builder own = to(node, "/v1/streams/chat-a").setHeader("Authorization", "Bearer " + manager);
+            send(201, own.PUT(BodyPublishers.noBody()));
+            send(204, own.DELETE());
+            send(403, own.uri(URI.create(node.url() + "/v1/streams/other-a")));
+        }
     }
 
     @Test

@@ -37,6 +37,7 @@ class GroupRightsIT {
     private static String reader;
     private static String writer;
     private static String consumer;
+    private static String manager;
     private static String limited;
     private static String revoked;
 
@@ -47,6 +48,8 @@ class GroupRightsIT {
         admin = tokens.create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
         reader = tokens.create("reader", new Rights(JOBS, List.of(), false, false), Long.MAX_VALUE);
         writer = tokens.create("writer", new Rights(List.of(), JOBS, false, false), Long.MAX_VALUE);
+        manager = tokens.create(
+                "manager", new Rights(List.of(), List.of(), List.of(), JOBS, false, false), Long.MAX_VALUE);
         limited = tokens.create("limited", CONSUME, Long.MAX_VALUE);
         revoked = tokens.create("revoked", CONSUME, Long.MAX_VALUE);
         consumer = Command.run(List.of("token", "create", "consumer", "--consume", "jobs/", "--file", file.toString()))
@@ -110,6 +113,32 @@ class GroupRightsIT {
         assertEquals(
                 List.of(401, 403, 403, 403, 200),
                 statuses(group, "PUT", group("secrets").path(), ""));
+    }
+
+    @Test
+    void aManagerChangesAndDeletesOnlyTheStreamsOfItsPrefix() {
+        GroupCaller own = group("jobs/managed").as(manager);
+        GroupCaller other = group("jobs2").as(manager);
+        for (String line : List.of(
+                "200 PUT  {'expire_after':'1h'}",
+                "201 POST /events 1",
+                "200 PUT /groups/g {'ack_wait':'1s'}",
+                "200 POST /groups/g/move {'after':'earliest'}",
+                "200 POST /groups/g/retry ",
+                "403 PUT  {'adopt':{'key':'secrets'}}",
+                "403 POST /fold ",
+                "403 GET /record ",
+                "204 DELETE /groups/g ",
+                "204 DELETE /groups ",
+                "204 DELETE  ")) {
+            String[] call = line.split(" ", -1);
+            List<Integer> statuses = Stream.of(own, other)
+                    .map(group -> group.api()
+                            .send(group.request(call[1], Api.stream(group.stream()) + call[2], call[3]))
+                            .status())
+                    .toList();
+            assertEquals(List.of(Integer.valueOf(call[0]), 403), statuses, line);
+        }
     }
 
     @Test
