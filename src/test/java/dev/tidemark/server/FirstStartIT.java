@@ -70,6 +70,11 @@ class FirstStartIT {
             assertEquals(List.of(), listed(home));
             assertEquals(List.of("data"), listed(work), "everything is in the default data directory");
             int unused = server.terminate();
+            assertEquals(
+                    1,
+                    server.log().stream()
+                            .filter(line -> line.matches(".* WARN .*install redis-server.*"))
+                            .count());
             server.assertCleanLog();
         }
         assertEquals(List.of(), listed(home));

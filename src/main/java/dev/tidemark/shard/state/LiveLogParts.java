@@ -87,7 +87,7 @@ public record LiveLogParts(
                                     child.pid(),
                                     found))
                             .map(facts -> new LiveLogParts(
-                                    liveLog, child.address(), child, child.shipped() ? facts.with(old(facts)) : facts))
+                                    liveLog, child.address(), child, child.shipped() ? withWarningOfAge(facts) : facts))
                             .recover(failure -> child.stop().transform(ended -> Future.failedFuture(failure)));
                 });
     }
@@ -124,9 +124,12 @@ public record LiveLogParts(
                 .map(facts -> new LiveLogParts(liveLog, address, null, facts));
     }
 
-    private static String old(RedisFacts facts) {
-        return "there was no redis-server on the PATH, so Redis " + facts.version() + " of the jar runs; it has known"
-                + " holes (CVE-2025-49844, for instance): install redis-server and start again";
+    private static RedisFacts withWarningOfAge(RedisFacts facts) {
+        String warning =
+                "there was no redis-server on the PATH, so Redis " + facts.version() + " of the jar runs; it has known"
+                        + " holes (CVE-2025-49844, for instance): install redis-server and start again";
+        LOG.warn("{}", warning);
+        return facts.with(warning);
     }
 
     /**
