@@ -2,19 +2,33 @@ package dev.tidemark.cli;
 
 import dev.tidemark.client.Group;
 import dev.tidemark.client.GroupInfo;
+import dev.tidemark.client.GroupStatus;
+import dev.tidemark.client.PendingEvent;
+import dev.tidemark.event.id.Problem;
 import java.util.List;
 import java.util.Locale;
 
-/** The tables of {@code groups}. */
+/** The tables of {@code groups}. Scripts count on the narrow forms, so further columns are only in the wide ones. */
 final class GroupList {
     private GroupList() {}
 
-    static String groups(List<GroupInfo> groups) {
-        int width = groups.stream().mapToInt(group -> group.name().length()).reduce("GROUP".length(), Math::max);
+    static String groups(List<GroupStatus> groups, boolean wide) {
+        int width =
+                groups.stream().mapToInt(group -> group.info().name().length()).reduce("GROUP".length(), Math::max);
         String form = "%-" + width + "s  %9s  %10s  %6s  %8s  %8s  %8s%s\n";
         StringBuilder table = new StringBuilder(String.format(
-                Locale.ROOT, form, "GROUP", "CONSUMERS", "BEHIND", "LAG", "PENDING", "DEAD", "MISSED", ""));
-        for (GroupInfo group : groups) {
+                Locale.ROOT,
+                form,
+                "GROUP",
+                "CONSUMERS",
+                "BEHIND",
+                "LAG",
+                "PENDING",
+                "DEAD",
+                "MISSED",
+                wide ? more("OLDEST_PENDING", "WAITING", "ORDER_KEY") : ""));
+        for (GroupStatus status : groups) {
+            GroupInfo group = status.info();
             table.append(String.format(
                     Locale.ROOT,
                     form,
@@ -25,28 +39,51 @@ final class GroupList {
                     group.pending(),
                     group.dead(),
                     group.missed(),
-                    group.trouble().isEmpty() ? "" : "  " + group.trouble()));
+                    (wide ? more(status) : keyRemark(status))
+                            + (group.trouble().isEmpty() ? "" : "  " + group.trouble())));
         }
         return table.toString();
     }
 
-    static String events(List<Group.Pending> events, boolean withHeading) {
-        StringBuilder table =
-                new StringBuilder(withHeading ? line("ID", "STATE", "DELIVERIES", "IDLE", "CONSUMER", "REASON") : "");
-        for (Group.Pending event : events) {
-            table.append(line(
-                    event.id(),
-                    event.state(),
-                    Long.toString(event.deliveries()),
-                    StreamList.age(event.idleMs()),
-                    event.consumer(),
-                    event.reason()));
-        }
-        return table.toString();
+    private static String more(GroupStatus group) {
+        return more(
+                StreamList.age(
+                        group.info().pending() == 0
+                                ? -1
+                                : group.oldestPendingMs().orElse(-1)),
+                Long.toString(group.waiting()),
+                group.info().orderKey().map(Problem::visible).orElse("-"));
+    }
+
+    private static String more(String oldest, String waiting, String key) {
+        return String.format(Locale.ROOT, "  %14s  %7s  %s", oldest, waiting, key);
+    }
+
+    private static String keyRemark(GroupStatus group) {
+        return group.info()
+                .orderKey()
+                .map(key -> "  order_key " + Problem.visible(key) + ", " + group.waiting() + " waiting")
+                .orElse("");
+    }
+
+    static String eventsHeading(boolean wide) {
+        return line("ID", "STATE", "DELIVERIES", "IDLE", "CONSUMER", "REASON", wide ? "LAST_FAILURE" : "");
+    }
+
+    static String event(PendingEvent listed, boolean wide) {
+        Group.Pending event = listed.info();
+        return line(
+                event.id(),
+                event.state(),
+                Long.toString(event.deliveries()),
+                StreamList.age(event.idleMs()),
+                event.consumer(),
+                event.reason(),
+                wide ? listed.lastFailure() : "");
     }
 
     private static String line(Object... columns) {
-        return String.format(Locale.ROOT, "%-16s  %-7s  %10s  %6s  %-19s  %s", columns)
+        return String.format(Locale.ROOT, "%-16s  %-7s  %10s  %6s  %-19s  %-14s  %s", columns)
                         .stripTrailing() + "\n";
     }
 }

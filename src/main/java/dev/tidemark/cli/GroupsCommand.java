@@ -5,15 +5,18 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Group;
+import dev.tidemark.client.PendingEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.id.Problem;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,9 +70,16 @@ final class GroupsCommand implements Runnable {
     }
 
     @Command(description = "List the groups of a stream, and how far each is behind.", mixinStandardHelpOptions = true)
-    void list(@Parameters(paramLabel = "STREAM", description = "Name of the stream.") String stream) {
+    void list(
+            @Option(
+                            names = "--wide",
+                            description =
+                                    "Add the age of the oldest pending event, the waiting events and the order key (default on a terminal).")
+                    boolean wide,
+            @Parameters(paramLabel = "STREAM", description = "Name of the stream.") String stream) {
         String name = Arguments.stream(stream);
-        terminal.print(GroupList.groups(server.ask(client -> client.groups(name))));
+        terminal.print(
+                GroupList.groups(server.ask(client -> client.groupStatuses(name)), wide || terminal.outIsTerminal()));
         terminal.flush();
     }
 
@@ -77,28 +87,38 @@ final class GroupsCommand implements Runnable {
     void show(
             @Mixin Named named,
             @Option(names = "--pending", description = "List its pending events instead.") boolean pending,
-            @Option(names = "--dead", description = "List its dead letters instead.") boolean dead) {
+            @Option(names = "--dead", description = "List its dead letters instead.") boolean dead,
+            @Option(
+                            names = "--wide",
+                            description = "Add each event's last failure to these lists (default on a terminal).")
+                    boolean wide) {
         if (pending && dead) {
             throw CommandFailure.usage("--pending and --dead exclude each other");
         }
         if (!pending && !dead) {
             terminal.print(JsonText.indent(server.ask(client -> call(client, "GET", named))) + "\n");
         } else {
-            int unused = ask(named, group -> printEvents(group, dead));
+            boolean showsFailures = wide || terminal.outIsTerminal();
+            boolean hasFailures =
+                    ask(named, group -> printEvents(dead ? group.deadLetters() : group.pendingEvents(), showsFailures));
+            if (hasFailures && !showsFailures) {
+                terminal.flush();
+                terminal.note("--wide shows the last failure of each event");
+            }
         }
         terminal.flush();
     }
 
-    private int printEvents(Group group, boolean dead) {
-        int count = 0;
-        String after = null;
-        do {
-            Group.Page page = dead ? group.dead(after) : group.pending(null, after);
-            terminal.print(GroupList.events(page.events(), count == 0));
-            count += page.events().size();
-            after = page.next();
-        } while (after != null);
-        return count;
+    /** Returns true if an event has a last failure. */
+    private boolean printEvents(Stream<PendingEvent> events, boolean wide) {
+        boolean hasFailures = false;
+        terminal.print(GroupList.eventsHeading(wide));
+        for (Iterator<PendingEvent> rest = events.iterator(); rest.hasNext(); ) {
+            PendingEvent event = rest.next();
+            terminal.print(GroupList.event(event, wide));
+            hasFailures |= !event.lastFailure().isEmpty();
+        }
+        return hasFailures;
     }
 
     private static byte[] call(TidemarkClient client, String method, Named named) {

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.Ids;
+import dev.tidemark.client.wire.JsonFields;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -32,6 +33,7 @@ final class AppendWay {
     private final String stream;
     private @Nullable Named named;
     private @Nullable Future<?> check;
+    private String hint = "";
 
     // written by the check's thread too
     private volatile @Nullable Checked checked;
@@ -39,6 +41,11 @@ final class AppendWay {
     AppendWay(Nodes nodes, String stream) {
         this.nodes = nodes;
         this.stream = stream;
+    }
+
+    /** The server's advice in the last acknowledgement; empty if it had none. */
+    String hint() {
+        return hint;
     }
 
     /** Makes one try. If the owner fails, the same request goes to the client's URL at once. */
@@ -67,8 +74,11 @@ final class AppendWay {
 
     private Appended send(Http node, HttpRequest.Builder request, Duration within) {
         HttpResponse<byte[]> answer = node.call(request, within);
-        Appended appended = TidemarkException.understood(
-                "the server's answer isn't an acknowledgement", () -> Appended.of(answer.body()));
+        Appended appended = TidemarkException.understood("the server's answer isn't an acknowledgement", () -> {
+            JsonFields fields = JsonFields.of(answer.body());
+            hint = fields.text("hint", "");
+            return Appended.of(fields);
+        });
         HttpHeaders headers = answer.headers();
         String member = headers.firstValue("Tidemark-Member").orElse(null);
         named = member == null

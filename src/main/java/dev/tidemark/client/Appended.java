@@ -12,8 +12,7 @@ import dev.tidemark.client.wire.JsonFields;
  * @param duplicate true if an earlier try had stored the events already; they are stored once
  */
 public record Appended(long count, String first, String last, String cursor, boolean duplicate) {
-    static Appended of(byte[] answer) {
-        JsonFields fields = JsonFields.of(answer);
+    static Appended of(JsonFields fields) {
         String first = fields.text("first");
         String last = fields.text("last");
         if (first == null || last == null) {

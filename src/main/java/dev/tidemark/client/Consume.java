@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -7,28 +8,38 @@ import org.jspecify.annotations.Nullable;
 
 /** The options of a {@link Worker}. Immutable: each method gives a changed copy. */
 public final class Consume {
-    private static final int EVENTS_MAX = 10_000;
+    static final int EVENTS_MAX = 10_000;
 
     final @Nullable String consumer;
     final int max;
     final Map<String, ?> settings;
     final boolean untilDone;
+    final @Nullable Duration timeout;
+    final @Nullable Duration waitMax;
 
-    private Consume(@Nullable String consumer, int max, Map<String, ?> settings, boolean untilDone) {
+    private Consume(
+            @Nullable String consumer,
+            int max,
+            Map<String, ?> settings,
+            boolean untilDone,
+            @Nullable Duration timeout,
+            @Nullable Duration waitMax) {
         this.consumer = consumer;
         this.max = max;
         this.settings = settings;
         this.untilDone = untilDone;
+        this.timeout = timeout;
+        this.waitMax = waitMax;
     }
 
     /** One event at a time, under a random name, until the worker is closed or the stream is finished. A new group begins with the earliest event. */
     public static Consume defaults() {
-        return new Consume(null, 1, Map.of(), false);
+        return new Consume(null, 1, Map.of(), false, null, null);
     }
 
     /** Names the consumer. No other running worker of the group may have the name: a worker gives back what its name holds at its start. */
     public Consume as(String consumer) {
-        return new Consume(consumer, max, settings, untilDone);
+        return new Consume(consumer, max, settings, untilDone, timeout, waitMax);
     }
 
     /** Takes up to so many events at once, 1 to 10,000. They share one wait for the disk, and other workers can't have them meanwhile. */
@@ -36,16 +47,31 @@ public final class Consume {
         if (max < 1 || max > EVENTS_MAX) {
             throw new IllegalArgumentException("max is " + max + "; allowed is 1 to " + EVENTS_MAX);
         }
-        return new Consume(consumer, max, settings, untilDone);
+        return new Consume(consumer, max, settings, untilDone, timeout, waitMax);
     }
 
     /** The group's start and settings, as for {@link Group#create}. */
     public Consume settings(Map<String, ?> settings) {
-        return new Consume(consumer, max, Collections.unmodifiableMap(new LinkedHashMap<>(settings)), untilDone);
+        return new Consume(
+                consumer, max, Collections.unmodifiableMap(new LinkedHashMap<>(settings)), untilDone, timeout, waitMax);
     }
 
     /** Ends the worker once the group has nothing new and nothing pending. The worker then doesn't wait for its stream to be created. */
     public Consume untilDone() {
-        return new Consume(consumer, max, settings, true);
+        return new Consume(consumer, max, settings, true, timeout, waitMax);
+    }
+
+    /**
+     * Limits the time for one event. {@link Handler#handle} then runs on a thread of its own, which is interrupted at the limit. The
+     * delivery fails with a {@link java.util.concurrent.TimeoutException}. A call that hasn't ended 3 s later is left running beside the next
+     * ones. With 16 such calls, the worker ends.
+     */
+    public Consume timeout(Duration limit) {
+        return new Consume(consumer, max, settings, untilDone, Tries.limit(limit), waitMax);
+    }
+
+    /** Waits only so long for a stream that doesn't exist, also with {@link #untilDone}. Then the worker ends with status 404. */
+    public Consume waiting(Duration atMost) {
+        return new Consume(consumer, max, settings, untilDone, timeout, Tries.limit(atMost));
     }
 }

@@ -133,7 +133,7 @@ public final class Event {
         return json.clone();
     }
 
-    /** The payload as UTF-8 text. */
+    /** The payload as UTF-8 text. If a character may be split over two events, join their {@link #payload} bytes first. */
     public String text() {
         return new String(payload, StandardCharsets.UTF_8);
     }

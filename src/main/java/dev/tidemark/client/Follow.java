@@ -1,9 +1,11 @@
 package dev.tidemark.client;
 
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The start of a subscription and its options. Immutable; any thread. */
 public final class Follow {
@@ -23,15 +25,19 @@ public final class Follow {
     private final Map<String, String> start;
     private final Map<String, String> query;
     private final int heartbeatSeconds;
+    /** Longest wait for a stream that doesn't exist; null for no limit. */
+    final @Nullable Duration waitMax;
 
-    private Follow(Map<String, String> start, Map<String, String> query, int heartbeatSeconds) {
+    private Follow(
+            Map<String, String> start, Map<String, String> query, int heartbeatSeconds, @Nullable Duration waitMax) {
+        this.waitMax = waitMax;
         this.start = start;
         this.query = query;
         this.heartbeatSeconds = heartbeatSeconds;
     }
 
     private static Follow from(String name, String value) {
-        return new Follow(Map.of(name, value), Map.of(), HEARTBEAT_SECONDS);
+        return new Follow(Map.of(name, value), Map.of(), HEARTBEAT_SECONDS, null);
     }
 
     /** Starts behind a cursor or event id, with the next event. */
@@ -67,7 +73,7 @@ public final class Follow {
     private Follow with(String name, String value) {
         Map<String, String> more = new LinkedHashMap<>(query);
         more.put(name, value);
-        return new Follow(start, more, heartbeatSeconds);
+        return new Follow(start, more, heartbeatSeconds, waitMax);
     }
 
     /** Sets the view; {@link View#LIVE} by default. */
@@ -93,6 +99,14 @@ public final class Follow {
         return with("wait", "true");
     }
 
+    /**
+     * Waits as {@link #waiting()}, but ends with status 404 if the stream is still missing after this time. A stream that has expired, or
+     * that the token may not read, looks like one that hasn't begun.
+     */
+    public Follow waiting(Duration atMost) {
+        return new Follow(start, waiting().query, heartbeatSeconds, Tries.limit(atMost));
+    }
+
     /** Sets the treatment of a slow subscriber; {@link Slow#ARCHIVE} by default. */
     public Follow slow(Slow slow) {
         return with("slow", slow.name().toLowerCase(Locale.ROOT));
@@ -108,7 +122,7 @@ public final class Follow {
         if (seconds < 1 || seconds > HEARTBEAT_SECONDS_MAX) {
             throw new IllegalArgumentException("heartbeats come every 1 to 60 seconds");
         }
-        return new Follow(start, query, seconds);
+        return new Follow(start, query, seconds, waitMax);
     }
 
     /** The query parameters of a connection that starts behind {@code cursor}, or at the chosen start if the cursor is empty. */

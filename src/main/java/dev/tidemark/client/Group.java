@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +44,7 @@ public final class Group {
     /**
      * An event that was given out, and isn't acknowledged.
      *
-     * @param state {@code held}, {@code delayed}, {@code due} or {@code dead}
+     * @param state {@code held}, {@code delayed}, {@code due}, {@code dead}, or {@code waiting} for an earlier event of its key
      * @param consumer the one that has got the event last
      * @param reason for a dead letter: the consumer's words, {@code rejected} or {@code max_deliveries}; else empty
      */
@@ -74,10 +75,19 @@ public final class Group {
         return new Group(http, tries.once(), stream, name);
     }
 
+    /** The same group, with one try of at most this time for each call. */
+    Group tryingOnce(Duration within) {
+        return new Group(http, tries.once(within), stream, name);
+    }
+
+    String stream() {
+        return stream;
+    }
+
     // ---- the group
 
     /**
-     * Creates the group. If it exists, an administrator merges the settings into its own; any other token gets 403 if they differ.
+     * Creates the group. If it exists, the right {@code manage} merges the settings into its own; any other token gets 403 if they differ.
      *
      * @param settings by name, such as {@code "ack_wait", "5m"}: strings, whole numbers and booleans, or null for the default.
      *     {@code "after"} is the start, and counts only at creation
@@ -101,8 +111,13 @@ public final class Group {
         return read(call(request(), Duration.ZERO), GroupInfo::of);
     }
 
+    /** The same as {@link #show}, with the state of the pending events. */
+    public GroupStatus status() {
+        return read(call(request(), Duration.ZERO), GroupStatus::new);
+    }
+
     /**
-     * Sets the position. Pending events stay. Needs the right {@code admin}.
+     * Sets the position. Pending events stay. Needs the right {@code manage}.
      *
      * @param after {@code earliest}, {@code latest}, a cursor or an id
      */
@@ -110,7 +125,7 @@ public final class Group {
         return read(post("move", Map.of("after", after), Duration.ZERO), GroupInfo::of);
     }
 
-    /** Deletes the group. Does nothing if there is no such group. Needs the right {@code admin}. */
+    /** Deletes the group. Does nothing if there is no such group. Needs the right {@code manage}. */
     public void delete() {
         try {
             var unused = call(request().DELETE(), Duration.ZERO);
@@ -162,6 +177,34 @@ public final class Group {
         return settle("release", Map.of("consumer", consumer, "ids", ids, "delay", written(delay)));
     }
 
+    /**
+     * Releases as {@link #release(String, List)}, and records the {@link PendingEvent#lastFailure}.
+     *
+     * @param reason is cut and cleaned like that of a {@link Rejection}
+     */
+    public Settled releaseFailed(String consumer, List<String> ids, String reason) {
+        return settle("release", Map.of("consumer", consumer, "ids", ids, "reason", Reasons.plain(reason)));
+    }
+
+    /** Gives back held events on which no work has begun. They are due at once, and their delivery doesn't count. */
+    public Settled releaseUntried(String consumer, List<String> ids) {
+        return settle("release", Map.of("consumer", consumer, "ids", ids, "untried", true));
+    }
+
+    /** Sends a release with these fields, and returns the response. */
+    JsonFields release(Map<String, ?> fields) {
+        return read(post("release", fields, Duration.ZERO), response -> response);
+    }
+
+    /**
+     * Ends a consumer's waiting takes, and gives back all that it holds as {@link #releaseUntried untried}.
+     *
+     * @param forget true to remove its name from the group's consumers
+     */
+    public void leave(String consumer, boolean forget) {
+        var unused = post("leave", Map.of("consumer", consumer, "forget", forget), Duration.ZERO);
+    }
+
     /** Starts {@code ack_wait} again for held events. */
     public Settled extend(String consumer, List<String> ids) {
         return settle("extend", Map.of("consumer", consumer, "ids", ids));
@@ -176,12 +219,12 @@ public final class Group {
         return settle("reject", Map.of("consumer", consumer, "ids", ids, "reason", reason));
     }
 
-    /** Makes dead letters due again. Needs the right {@code admin}. */
+    /** Makes dead letters due again. Needs the right {@code manage}. */
     public Settled retry(List<String> ids) {
         return settle("retry", Map.of("ids", ids));
     }
 
-    /** Makes all dead letters due again. Needs the right {@code admin}. */
+    /** Makes all dead letters due again. Needs the right {@code manage}. */
     public Settled retryAll() {
         return settle("retry", Map.of());
     }
@@ -201,18 +244,36 @@ public final class Group {
         return page(Map.of("dead", "true"), after);
     }
 
-    private Page page(Map<String, String> choice, @Nullable String after) {
+    /** All pending events by id, with their last failures. Pages are fetched as they are reached. */
+    public Stream<PendingEvent> pendingEvents() {
+        return all(Map.of());
+    }
+
+    /** All dead letters, like {@link #pendingEvents}. */
+    public Stream<PendingEvent> deadLetters() {
+        return all(Map.of("dead", "true"));
+    }
+
+    private Stream<PendingEvent> all(Map<String, String> choice) {
+        return Pages.of(after -> JsonFields.of(list(choice, after).body()), "events", PendingEvent::new);
+    }
+
+    private HttpResponse<byte[]> list(Map<String, String> choice, @Nullable String after) {
         Map<String, String> query = new LinkedHashMap<>(choice);
         if (after != null) {
             query.put("after", after);
         }
+        return call(http.request(query, "streams", stream, "groups", name, "pending"), Duration.ZERO);
+    }
+
+    private Page page(Map<String, String> choice, @Nullable String after) {
         return read(
-                call(http.request(query, "streams", stream, "groups", name, "pending"), Duration.ZERO),
+                list(choice, after),
                 fields -> new Page(
                         fields.objects("events").stream().map(Group::pending).toList(), fields.text("next")));
     }
 
-    private static Pending pending(JsonFields event) {
+    static Pending pending(JsonFields event) {
         return new Pending(
                 event.text("id", ""),
                 event.text("state", ""),

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,11 @@ public record GroupInfo(
     /** @param idleMs time since its last call */
     public record Consumer(String name, long pending, long idleMs) {}
 
+    /** The path of the key whose events are delivered one after the other; empty if the group has none. */
+    public Optional<String> orderKey() {
+        return Optional.ofNullable(settings.get("order_key"));
+    }
+
     static GroupInfo of(JsonFields fields) {
         byte[] written = fields.raw("settings");
         if (written == null) {
@@ -64,7 +70,7 @@ public record GroupInfo(
                 fields.text("trouble", ""));
     }
 
-    private static OptionalLong optional(JsonFields fields, String name) {
+    static OptionalLong optional(JsonFields fields, String name) {
         return fields.text(name) == null ? OptionalLong.empty() : OptionalLong.of(fields.number(name, 0));
     }
 }

@@ -7,19 +7,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Works on the events that a {@link Worker} takes. All methods are called on the worker's own thread, one call after the other. If another
  * method than {@link #handle} throws, the worker ends with {@link TidemarkException#SUBSCRIBER_FAILED}, and gives back what it holds.
+ * With {@link Consume#timeout}, {@link #handle} runs on other threads.
  */
 @FunctionalInterface
 public interface Handler {
 
     /**
      * Works on one event, for as long as that takes. Returning acknowledges the event. An exception releases it, so that it comes again
-     * after a growing delay. A {@link Rejection} makes it a dead letter at once. An event may come more than once.
+     * after a growing delay. A {@link Rejection} makes it a dead letter at once. An event may come more than once. The exception's
+     * message is kept as the event's {@link PendingEvent#lastFailure}.
      */
     void handle(Event event) throws Exception;
 
     /** Reports that {@link #handle} has thrown, before the event is released or rejected. By default this is logged. */
     default void failed(Event event, Exception why) throws Exception {
         warn("event " + event.id() + " failed in its delivery " + event.deliveries(), why);
+    }
+
+    /** Reports, after {@link #failed}, that the server has confirmed the event as a dead letter. By default this is logged. */
+    default void onDeadLetter(Event event, Exception why) throws Exception {
+        warn("event " + event.id() + " is a dead letter", null);
     }
 
     /** Reports that the group has passed missing events. Only one of its consumers is told. By default this is logged. */

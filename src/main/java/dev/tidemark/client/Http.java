@@ -39,27 +39,27 @@ final class Http {
     /** The base in a form that the JDK client takes. */
     private final URI standIn;
 
-    private final @Nullable String token;
+    final Credentials credentials;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
     private final LightGet light = new LightGet();
 
-    Http(URI base, @Nullable String token, @Nullable HttpClient client) {
-        this(base, token, client == null, new AtomicReference<>(client == null ? fresh() : client));
+    Http(URI base, Credentials credentials, @Nullable HttpClient client) {
+        this(base, credentials, client == null, new AtomicReference<>(client == null ? fresh() : client));
     }
 
-    private Http(URI base, @Nullable String token, boolean ownClient, AtomicReference<HttpClient> client) {
+    private Http(URI base, Credentials credentials, boolean ownClient, AtomicReference<HttpClient> client) {
         this.base = base;
         lookedUp = hostWithUnderscore(base);
         standIn = lookedUp == null ? base : withHost(base, "localhost");
-        this.token = token;
+        this.credentials = credentials;
         this.ownClient = ownClient;
         this.client = client;
     }
 
     /** Another node of the same cluster, with the same token and JDK client. */
     Http at(URI node) {
-        return new Http(node, token, ownClient, client);
+        return new Http(node, credentials, ownClient, client);
     }
 
     /** A copy, for this node, of a request that was made for another one. Neither has a path prefix, and the request has no query. */
@@ -98,8 +98,8 @@ final class Http {
         return URI.create(url.toString().replaceFirst("//[^:/]+", "//" + host));
     }
 
-    private HttpRequest addressed(HttpRequest.Builder builder) throws ConnectException {
-        HttpRequest request = builder.build();
+    private HttpRequest addressed(HttpRequest.Builder builder, @Nullable String token) throws ConnectException {
+        HttpRequest request = (token == null ? builder : builder.setHeader("Authorization", "Bearer " + token)).build();
         if (lookedUp == null) {
             return request;
         }
@@ -137,7 +137,7 @@ final class Http {
             // Lets the server notice a proxy that has decoded the slash.
             request.header("Tidemark-Stream", encode(path[1]));
         }
-        return token == null ? request : request.header("Authorization", "Bearer " + token);
+        return request;
     }
 
     /** Percent-encodes all characters that aren't unreserved in RFC 3986. */
@@ -170,14 +170,17 @@ final class Http {
     byte[] fetch(HttpRequest.Builder request, Duration within) {
         LightGet.Answer answer;
         try {
-            answer = ownClient ? light.tryToSend(addressed(request), within) : null;
+            answer = ownClient ? light.tryToSend(addressed(request, credentials.current()), within) : null;
         } catch (IOException e) {
             throw lost(e);
         }
-        if (answer != null && answer.status() / 100 != 2) {
+        if (answer == null || (answer.status() == 401 && credentials.isRenewable())) {
+            return call(request, within).body();
+        }
+        if (answer.status() / 100 != 2) {
             throw TidemarkException.ofAnswer(answer.status(), 0, answer.body());
         }
-        return answer == null ? call(request, within).body() : answer.body();
+        return answer.body();
     }
 
     /**
@@ -208,10 +211,11 @@ final class Http {
      * @param with the JDK client to use
      * @return the exchange, to be cancelled when no more is wanted
      */
-    CompletableFuture<HttpResponse<Void>> follow(HttpClient with, HttpRequest.Builder request, Inbox inbox) {
+    CompletableFuture<HttpResponse<Void>> follow(
+            HttpClient with, @Nullable String token, HttpRequest.Builder request, Inbox inbox) {
         CompletableFuture<HttpResponse<Void>> answer;
         try {
-            answer = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM)), inbox);
+            answer = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM), token), inbox);
         } catch (ConnectException e) {
             answer = CompletableFuture.failedFuture(e);
         }
@@ -235,9 +239,19 @@ final class Http {
         return seconds.matches("\\d{1,6}") ? Long.parseLong(seconds) * 1_000 : 0;
     }
 
+    /** Sends a request, and once more if its token is refused and can be renewed. */
     private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> handler) {
         try {
-            return client().send(addressed(request), handler);
+            String token = credentials.current();
+            HttpResponse<T> response = client().send(addressed(request, token), handler);
+            if (response.statusCode() != 401 || !credentials.isRenewable()) {
+                return response;
+            }
+            if (response.body() instanceof InputStream unread) {
+                unread.close();
+            }
+            credentials.renew(token);
+            return client().send(addressed(request, credentials.current()), handler);
         } catch (IOException e) {
             throw lost(e);
         } catch (InterruptedException e) {

@@ -6,12 +6,15 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** An event to append. Immutable; any thread. */
 public final class NewEvent {
     static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     private static final String JSON = "application/json";
+
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
 
     private final String contentType;
     private final byte[] payload;
@@ -25,7 +28,7 @@ public final class NewEvent {
 
     /** An event with one JSON value. The server keeps its bytes as they are, and refuses malformed JSON. */
     public static NewEvent json(String json) {
-        return new NewEvent(JSON, json.getBytes(StandardCharsets.UTF_8), null);
+        return new NewEvent(JSON, utf8(json), null);
     }
 
     /** An event with one JSON value in UTF-8. Copies the bytes. */
@@ -35,7 +38,27 @@ public final class NewEvent {
 
     /** An event with plain text. */
     public static NewEvent text(String text) {
-        return new NewEvent("text/plain", text.getBytes(StandardCharsets.UTF_8), null);
+        return new NewEvent("text/plain", utf8(text), null);
+    }
+
+    /** Warns once of a text that was cut inside a character. */
+    private static byte[] utf8(String text) {
+        if (hasHalfACharacter(text) && !WARNED.getAndSet(true)) {
+            System.getLogger(NewEvent.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "an event has half of a surrogate pair, which is stored as '?'; cut texts only between code points");
+        }
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static boolean hasHalfACharacter(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i)) && Character.isBmpCodePoint(text.codePointAt(i++))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** An event of any media type. Copies the bytes. */

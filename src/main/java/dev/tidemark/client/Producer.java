@@ -7,8 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A writer to one stream. Its appends are stored exactly once and in order, however often they have to be sent: each carries the producer's
  * id, its epoch, and a number that rises by one.
  *
- * <p>Any thread may append. Appends run one after the other, and each waits for its acknowledgement. For more throughput, append batches or
+ * <p>Any thread may append. Appends run in the order of the calls, and each waits for its acknowledgement. For more throughput, append batches or
  * use several producers. In a spread stream, a producer sends to the node of its member: see {@link TidemarkClient.Builder#direct}.
  *
  * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in
@@ -25,22 +27,29 @@ import org.jspecify.annotations.Nullable;
  * stored, and the producer goes on as before.
  */
 public final class Producer {
+    private record Append(HttpRequest.Builder request, Expect expect) {}
+
     private final AppendWay way;
     private final Tries tries;
     private final String stream;
     private final Http home;
     private final String id;
-    private final ReentrantLock oneAtATime = new ReentrantLock();
+    private final ReentrantLock oneAtATime = new ReentrantLock(true);
 
     // guarded by oneAtATime
     private final Map<String, String> lifetimes = new TreeMap<>();
+    private final GenerationWatch generation;
     private HttpRequest.Builder template;
+    private Consumer<String> warn =
+            message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message);
+    private boolean warnedOfLifetime;
     private long epoch;
     private long seq;
-    private HttpRequest.@Nullable Builder open;
+    private @Nullable Append open;
 
     Producer(Nodes nodes, Tries tries, String stream, String id, long epoch, long seq) {
         this.way = new AppendWay(nodes, stream);
+        this.generation = new GenerationWatch(stream);
         this.tries = tries;
         this.stream = stream;
         this.id = id;
@@ -86,6 +95,33 @@ public final class Producer {
         });
     }
 
+    /**
+     * Sets the receiver of warnings: the stream expired or was deleted between two appends, or it has another lifetime than this producer
+     * names. It is called before the append returns. By default warnings are logged.
+     *
+     * @return this producer
+     */
+    public Producer onWarning(Consumer<String> warning) {
+        return alone(() -> {
+            warn = Objects.requireNonNull(warning);
+            return this;
+        });
+    }
+
+    /**
+     * Makes all appends fail with {@link TidemarkException#RECREATED} once the stream of the earlier ones is gone. An append then takes two
+     * requests if the stream has other writers, stripes, members or an acceptance window. In those cases, the first append that fails may
+     * have reached a new stream.
+     *
+     * @return this producer
+     */
+    public Producer failIfRecreated() {
+        return alone(() -> {
+            generation.failInstead();
+            return this;
+        });
+    }
+
     /** Appends one event, as {@link #append(List)} does. */
     public Appended append(NewEvent event) {
         return append(List.of(event));
@@ -101,10 +137,20 @@ public final class Producer {
      * @throws IllegalStateException if an earlier append is in doubt
      */
     public Appended append(List<NewEvent> events) {
+        return append(events, Expect.anything());
+    }
+
+    /** Appends one event if the condition holds. */
+    public Appended append(NewEvent event, Expect expect) {
+        return append(List.of(event), expect);
+    }
+
+    /** Appends as {@link #append(List)} if the condition holds. The retry of an append that was stored succeeds. */
+    public Appended append(List<NewEvent> events, Expect expect) {
         if (events.isEmpty()) {
             throw new IllegalArgumentException("nothing to append");
         }
-        return append(NewEvent.ENVELOPES, envelopes(events).toByteArray());
+        return append(NewEvent.ENVELOPES, envelopes(events).toByteArray(), expect);
     }
 
     /**
@@ -120,10 +166,16 @@ public final class Producer {
 
     /** Appends the last events and the {@link #finish(String) finish}, all or none. The finish counts as an event. */
     public Appended finish(List<NewEvent> last, String reason) {
+        return finish(last, reason, Expect.anything());
+    }
+
+    /** Finishes as {@link #finish(List, String)} if the condition holds. */
+    public Appended finish(List<NewEvent> last, String reason, Expect expect) {
+        Objects.requireNonNull(reason, "a finish needs a reason, such as done");
         ByteArrayOutputStream body = envelopes(last);
         body.writeBytes(("{\"finish\":" + JsonText.quote(reason) + "}\n").getBytes(StandardCharsets.UTF_8));
         return alone(() -> {
-            Appended finish = append(NewEvent.ENVELOPES, body.toByteArray());
+            Appended finish = append(NewEvent.ENVELOPES, body.toByteArray(), expect);
             if (finish.duplicate()) {
                 // If the finish is that of an earlier request, the server hasn't counted this one.
                 epoch++;
@@ -147,15 +199,21 @@ public final class Producer {
      * @return the acknowledgement; failures are those of {@link #append(List)}
      */
     public Appended append(String contentType, byte[] body) {
+        return append(contentType, body, Expect.anything());
+    }
+
+    /** Appends as {@link #append(String, byte[])} if the condition holds. */
+    public Appended append(String contentType, byte[] body, Expect expect) {
         return alone(() -> {
             if (open != null) {
                 throw new IllegalStateException("an earlier append is in doubt: resend() or abandon() it first");
             }
-            return send(template.copy()
+            HttpRequest.Builder request = template.copy()
                     .header("Content-Type", contentType)
                     .header("Producer-Epoch", Long.toString(epoch))
                     .header("Producer-Seq", Long.toString(seq))
-                    .POST(HttpRequest.BodyPublishers.ofByteArray(body)));
+                    .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+            return send(new Append(request, expect));
         });
     }
 
@@ -173,7 +231,7 @@ public final class Producer {
         return alone(() -> open != null);
     }
 
-    private HttpRequest.Builder appendInDoubt() {
+    private Append appendInDoubt() {
         if (open == null) {
             throw new IllegalStateException("no append is in doubt");
         }
@@ -199,7 +257,7 @@ public final class Producer {
      */
     public void abandon() {
         var unused = alone(() -> {
-            HttpRequest.Builder abandoned = appendInDoubt();
+            Append abandoned = appendInDoubt();
             open = null;
             epoch++;
             seq = 0;
@@ -207,16 +265,28 @@ public final class Producer {
         });
     }
 
-    private Appended send(HttpRequest.Builder request) {
+    private Appended send(Append append) {
+        Appended appended = settle(append);
+        open = null;
+        seq++;
+        generation.acknowledged(appended, warn);
+        if (!warnedOfLifetime
+                && !way.hint().isEmpty()
+                && lifetimes.keySet().stream().anyMatch(way.hint()::contains)) {
+            warnedOfLifetime = true;
+            warn.accept(way.hint());
+        }
+        return appended;
+    }
+
+    private Appended settle(Append append) {
         boolean wasOpen = open != null;
         try {
-            Appended appended = tries.append(within -> way.send(request, within));
-            open = null;
-            seq++;
-            return appended;
+            return tries.append(
+                    within -> generation.send(append.expect, expect -> way.send(expect.on(append.request), within)));
         } catch (TidemarkException e) {
             if (wasOpen || e.stored() == TidemarkException.Stored.UNKNOWN) {
-                open = request;
+                open = append;
                 throw e.with(TidemarkException.Stored.UNKNOWN, "");
             }
             throw e;

@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -25,13 +26,17 @@ import org.jspecify.annotations.Nullable;
  *     `──an error that doesn't pass──> ended      listen ──such an error, the finish, or the subscriber throws──> ended
  * </pre>
  *
- * <p>An error may pass if the server calls it {@code retryable}, or if the status is 408, 429, or 500 and above.
+ * <p>An error may pass if the server calls it {@code retryable}, or if the status is 408, 429, or 500 and above. So may a 401, if the
+ * client gets a new token.
  *
  * <p>Any thread may call the methods.
  */
 public final class Subscription implements AutoCloseable {
     private static final long FIRST_WAIT_MS = 100;
     private static final long LONGEST_WAIT_MS = 10_000;
+    /** Renewals of a token in a row. A new token may expire during an outage, before its first use. */
+    private static final int RENEWALS_MAX = 2;
+
     private static final long HEAD_MS_MAX = 10_000;
     private static final String NOT_THE_PROTOCOL = "the server sent what isn't its protocol";
     private static final int MESSAGE_BYTES_MAX = 256 << 20;
@@ -44,10 +49,16 @@ public final class Subscription implements AutoCloseable {
     private final Subscriber subscriber;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private final CountDownLatch closing = new CountDownLatch(1);
+    /** Completes with false if the wait for the stream has reached its limit. */
+    private final CompletableFuture<Boolean> found = new CompletableFuture<>();
 
     // used by the subscription's thread only
     private final Backoff backoff = new Backoff(FIRST_WAIT_MS, LONGEST_WAIT_MS, new SplittableRandom());
     private boolean everGreeted;
+    /** The number of 401s since the server last accepted a token. */
+    private int refusals;
+    /** The token of the current connection. */
+    private @Nullable String token;
     /** True if the stream was absent. All its events are then newer than this subscription, whatever start was chosen. */
     private boolean wasAbsent;
 
@@ -91,11 +102,7 @@ public final class Subscription implements AutoCloseable {
     /** Ends the subscription, and waits until the subscriber's last call has returned. From within such a call this returns at once. */
     @Override
     public void close() {
-        closing.countDown();
-        Inbox open = inbox;
-        if (open != null) {
-            open.close();
-        }
+        stop();
         Thread own = thread;
         if (own != null && own != Thread.currentThread()) {
             boolean interrupted = false;
@@ -112,6 +119,14 @@ public final class Subscription implements AutoCloseable {
         }
     }
 
+    private void stop() {
+        closing.countDown();
+        Inbox open = inbox;
+        if (open != null) {
+            open.close();
+        }
+    }
+
     // ---- the subscription's thread
 
     private void run() {
@@ -124,6 +139,9 @@ public final class Subscription implements AutoCloseable {
                     subscriber.disconnected(why, Duration.ofMillis(waitMs));
                     boolean unused = closing.await(waitMs, TimeUnit.MILLISECONDS);
                 }
+            }
+            if (!found.complete(true) && !found.join()) {
+                end = TidemarkException.stillNoStream(stream, Objects.requireNonNull(from.waitMax));
             }
         } catch (TidemarkException e) {
             end = e;
@@ -162,9 +180,14 @@ public final class Subscription implements AutoCloseable {
         if (closed()) {
             return null;
         }
+        try {
+            token = http.credentials.current();
+        } catch (TidemarkException e) {
+            return unlessFinal(e);
+        }
         HttpClient client = http.client();
         String after = cursor.isEmpty() && wasAbsent ? "earliest" : cursor;
-        var exchange = http.follow(client, http.request(from.query(after), "streams", stream, "events"), answer);
+        var exchange = http.follow(client, token, http.request(from.query(after), "streams", stream, "events"), answer);
         try {
             TidemarkException why = listen(answer);
             if (why != null && why.type().equals(TidemarkException.CONNECTION_DEAD)) {
@@ -231,7 +254,16 @@ public final class Subscription implements AutoCloseable {
     }
 
     /** Returns an error that may pass; throws any other. */
-    private static TidemarkException unlessFinal(TidemarkException error) {
+    private TidemarkException unlessFinal(TidemarkException error) {
+        if (error.status() == 401 && http.credentials.isRenewable() && refusals++ < RENEWALS_MAX) {
+            try {
+                http.credentials.renew(token);
+                return error;
+            } catch (TidemarkException noToken) {
+                refusals = 0;
+                return unlessFinal(noToken);
+            }
+        }
         if (error.retryable() || error.status() >= 500 || error.status() == 408) {
             return error;
         }
@@ -244,6 +276,7 @@ public final class Subscription implements AutoCloseable {
         if (message.type().equals("error")) {
             return TidemarkException.ofMessage(fields);
         }
+        refusals = 0;
         if (!message.type().equals("hello")) {
             backoff.reset();
         }
@@ -274,6 +307,7 @@ public final class Subscription implements AutoCloseable {
     }
 
     private void hello(JsonFields fields) throws Exception {
+        found.complete(true);
         everGreeted = true;
         if (cursor.isEmpty()) {
             // With tail=N this cursor lies before the N events.
@@ -289,7 +323,19 @@ public final class Subscription implements AutoCloseable {
         everGreeted = true;
         if (!wasAbsent) {
             wasAbsent = true;
+            limitWait();
             subscriber.waiting();
+        }
+    }
+
+    private void limitWait() {
+        if (from.waitMax != null) {
+            var unused = found.completeOnTimeout(false, from.waitMax.toMillis(), TimeUnit.MILLISECONDS)
+                    .thenAccept(inTime -> {
+                        if (!inTime) {
+                            stop();
+                        }
+                    });
         }
     }
 

@@ -39,12 +39,14 @@ final class Tails {
     }
 
     /** The tail as a whole. */
-    Tail tail(String stream, ReadRange range, Duration within) {
-        return read(stream, range, within, tail -> tail, request -> {
+    Matches tail(String stream, ReadRange range, Duration within) {
+        return read(stream, range, within, tail -> new Matches(tail, 0), request -> {
             byte[] body = home.call(request, within).body();
             return TidemarkException.understood(NOT_A_TAIL, () -> {
                 JsonFields fields = JsonFields.of(body);
-                return fields.has("events") ? new Answer<>(Tail.of(fields), null) : new Answer<Tail>(null, fields);
+                return fields.has("events")
+                        ? new Answer<>(new Matches(Tail.of(fields), EventReader.incomparableIn(fields)), null)
+                        : new Answer<Matches>(null, fields);
             });
         });
     }

@@ -11,11 +11,15 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +36,7 @@ public final class TidemarkClient {
     private final Tails tails;
 
     private TidemarkClient(Builder builder, Time time) {
-        http = new Http(builder.base, builder.token, builder.httpClient);
+        http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
         tries = new Tries(time, builder.deadline, builder.answerWithin, builder.retryIf);
         nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
@@ -58,10 +62,10 @@ public final class TidemarkClient {
 
     /** Settings of a client. One thread. */
     public static final class Builder {
-        private static final String TOKEN = "[\\x21-\\x7e]+";
 
         private final URI base;
         private @Nullable String token;
+        private @Nullable Supplier<String> tokens;
         private @Nullable HttpClient httpClient;
         private Duration deadline = Duration.ofSeconds(30);
         private Duration answerWithin = Duration.ofSeconds(10);
@@ -77,7 +81,7 @@ public final class TidemarkClient {
                 throw new IllegalArgumentException(message + ": " + e.getReason());
             }
             String password = UserInfo.password(url);
-            token = password.matches(TOKEN) ? password : null;
+            token = password.matches(Credentials.TOKEN) ? password : null;
             boolean isHttp = "http".equals(base.getScheme()) || "https".equals(base.getScheme());
             boolean hasHost = base.getHost() != null || Http.hostWithUnderscore(base) != null;
             if (isHttp && !hasHost && String.valueOf(base.getRawAuthority()).contains("_")) {
@@ -90,10 +94,21 @@ public final class TidemarkClient {
 
         /** Sets the token, which is sent as {@code Authorization: Bearer …}. The default is the URL's password, if it has one. */
         public Builder token(String token) {
-            if (!token.matches(TOKEN)) {
+            if (!token.matches(Credentials.TOKEN)) {
                 throw new IllegalArgumentException("the token has characters that no token has");
             }
             this.token = token;
+            tokens = null;
+            return this;
+        }
+
+        /**
+         * Sets a supplier of tokens that expire. It is asked before the first request and after each 401, by one thread at a time. Calls,
+         * subscriptions and workers then continue, unless the new token is refused too. If the supplier throws, the call is retried.
+         */
+        public Builder token(Supplier<String> tokens) {
+            this.tokens = Objects.requireNonNull(tokens);
+            token = null;
             return this;
         }
 
@@ -202,7 +217,7 @@ public final class TidemarkClient {
 
     /** The newest events of a stream as {@link #tail(String, int)}, in the given view. */
     public Tail tail(String stream, int n, View view) {
-        return tail(stream, ReadRange.all().newest(n).view(view));
+        return tail(stream, ReadRange.all().newest(n).view(view)).tail();
     }
 
     /**
@@ -217,10 +232,15 @@ public final class TidemarkClient {
 
     /** The newest matches as {@link #tail(String, int, String)}, in the given view. */
     public Tail tail(String stream, int n, View view, String filter) {
+        return search(stream, n, view, filter).tail();
+    }
+
+    /** The same as {@link #tail(String, int, View, String)}, with the number of events that the filter couldn't compare. */
+    public Matches search(String stream, int n, View view, String filter) {
         return tail(stream, ReadRange.all().newest(n).view(view).filter(filter));
     }
 
-    private Tail tail(String stream, ReadRange range) {
+    private Matches tail(String stream, ReadRange range) {
         return tries.call(within -> tails.tail(stream, range, within));
     }
 
@@ -274,14 +294,54 @@ public final class TidemarkClient {
 
     /** The groups of a stream, by name, without their lists of consumers. */
     public List<GroupInfo> groups(String stream) {
+        return groupStatuses(stream).stream().map(GroupStatus::info).toList();
+    }
+
+    /** The same as {@link #groups}, with the state of their pending events. */
+    public List<GroupStatus> groupStatuses(String stream) {
         return understood(
                 call(http.request(Map.of(), "streams", stream, "groups")),
                 answer -> JsonFields.of(answer).objects("groups").stream()
-                        .map(GroupInfo::of)
+                        .map(GroupStatus::new)
                         .toList());
     }
 
     // ---- streams
+
+    /**
+     * Lists the streams that the token may read, by name. Pages are fetched as they are reached.
+     *
+     * @param prefix the beginning of their names; empty for all
+     * @throws TidemarkException also while the list is read; {@code incomplete} if a part of a cluster stays unreachable
+     */
+    public Stream<ListedStream> streams(String prefix) {
+        try {
+            return Pages.of(
+                    after -> tries.call(within -> listPage(prefix, after, within)), "streams", ListedStream::new);
+        } catch (TidemarkException e) {
+            if (prefix.isEmpty() || !e.refuses("prefix")) {
+                throw e;
+            }
+            // An older server lists only all streams.
+            return streams("").filter(stream -> stream.name().startsWith(prefix));
+        }
+    }
+
+    private JsonFields listPage(String prefix, @Nullable String after, Duration within) {
+        Map<String, String> query = new HashMap<>(prefix.isEmpty() ? Map.of() : Map.of("prefix", prefix));
+        if (after != null) {
+            query.put("after", after);
+        }
+        JsonFields page = understood(http.call(http.request(query, "streams"), within), JsonFields::of);
+        if (page.has("missing_shards")) {
+            throw TidemarkException.of(
+                    TidemarkException.INCOMPLETE,
+                    "the list lacks streams, because a part of the cluster is unreachable",
+                    true,
+                    null);
+        }
+        return page;
+    }
 
     /**
      * Creates a stream, or merges settings into those of an existing one.

@@ -1,6 +1,8 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.wire.JsonFields;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,11 @@ public final class TidemarkException extends RuntimeException {
     public static final String INTERRUPTED = "urn:tidemark:client:interrupted";
     /** A callback of the subscriber, or of a worker's handler, threw; see {@link #getCause}. */
     public static final String SUBSCRIBER_FAILED = "urn:tidemark:client:subscriber_failed";
+
+    /** The supplier of tokens failed, so the request wasn't sent. */
+    public static final String NO_TOKEN = "urn:tidemark:client:no_token";
+    /** The stream expired or was deleted between two appends; see {@link Producer#failIfRecreated}. */
+    public static final String RECREATED = "urn:tidemark:client:recreated";
 
     private static final long serialVersionUID = 1L;
     private static final long RETRY_AFTER_MS_MAX = 86_400_000;
@@ -69,6 +76,13 @@ public final class TidemarkException extends RuntimeException {
 
     static TidemarkException of(String type, String detail, boolean retryable, @Nullable Throwable cause) {
         return new TidemarkException(0, type, detail, retryable, null, 0, null, cause);
+    }
+
+    /** The end of a limited wait for a stream. */
+    static TidemarkException stillNoStream(String stream, Duration waited) {
+        String detail = "there is no stream '" + stream + "' after " + Reasons.time(waited)
+                + "; it may have expired, or the token may not read it";
+        return new TidemarkException(404, "urn:tidemark:problem:not_found", detail, false, null, 0, null, null);
     }
 
     /**
@@ -122,6 +136,11 @@ public final class TidemarkException extends RuntimeException {
     /** A copy of this failure to throw where the caller waits, with this one as its cause. */
     TidemarkException with(@Nullable Stored what, String explanation) {
         return new TidemarkException(status, type, detail + explanation, retryable, what, 0, fields, this);
+    }
+
+    /** True if the server has refused one of these parameters or fields. */
+    boolean refuses(String... parameters) {
+        return status == 400 && Arrays.asList(parameters).contains(field("parameter"));
     }
 
     /** HTTP status of the answer; 0 if there was none. */

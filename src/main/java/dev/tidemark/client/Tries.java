@@ -16,6 +16,8 @@ final class Tries {
     private static final long FIRST_WAIT_MS = 50;
     private static final long LONGEST_WAIT_MS = 2_000;
 
+    private static final Duration LIMIT_MAX = Duration.ofDays(365);
+
     private final Time time;
     private final Duration deadline;
     private final Duration answerWithin;
@@ -31,6 +33,19 @@ final class Tries {
         this.deadline = deadline;
         this.answerWithin = answerWithin;
         this.retryIf = retryIf;
+    }
+
+    /** Checks a time limit that the user has chosen. */
+    static Duration limit(Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(LIMIT_MAX) > 0) {
+            throw new IllegalArgumentException("a time limit is 1ms to " + LIMIT_MAX.toDays() + "d");
+        }
+        return time;
+    }
+
+    /** One try that takes at most this time. */
+    Tries once(Duration within) {
+        return new Tries(time, within, answerWithin, failed -> false);
     }
 
     /** The same time for an answer, without a second try. */

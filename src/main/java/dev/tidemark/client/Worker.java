@@ -10,10 +10,12 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,21 +37,46 @@ public final class Worker implements AutoCloseable {
 
     private static final long EXTEND_MS_MIN = 10;
 
+    /** At the end, the wait for a request that is still under way, and the number of such waits. */
+    private static final long LATE_MS = 250;
+
+    private static final int LATE_WAITS_MAX = 4;
+
+    /** Events that the consumer may hold although this worker has never seen them. */
+    private enum Unseen {
+        NONE,
+        OF_AN_EARLIER_RUN,
+        OF_A_LOST_RESPONSE
+    }
+
+    private record Failure(Event event, Throwable why) {}
+
     private final Group patient;
     private final Group group;
     private final String consumer;
     private final Consume options;
     private final Handler handler;
+    private final HandlerCalls calls;
+    private final Releases releases;
     private final Thread thread;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private final CountDownLatch closing = new CountDownLatch(1);
     private final CountDownLatch over = new CountDownLatch(1);
+    /** The gaps of a take that returned after the worker was closed. No other consumer hears of them. */
+    private final List<Gap> lateGaps = new CopyOnWriteArrayList<>();
 
     // used by the worker's thread only
     private boolean connected;
     private boolean everConnected;
-    /** True if the consumer may hold events that this worker has never seen: those of an earlier run, or of a lost answer. */
-    private boolean mayHoldUnseen;
+    private Unseen unseen;
+    /** The group's settings at the start; empty until then. */
+    private Map<String, String> settings = Map.of();
+    /** A failure of the handler that the server doesn't know yet. */
+    private @Nullable Failure unreported;
+    /** The take that was waiting when the worker was closed. */
+    private @Nullable Future<?> lateTake;
+
+    private @Nullable Thread keeper;
 
     // written by the worker's thread, read by any
     private volatile Holding holding = new Holding(List.of());
@@ -61,7 +88,9 @@ public final class Worker implements AutoCloseable {
         this.options = options;
         this.handler = handler;
         consumer = Objects.requireNonNullElseGet(options.consumer, Worker::randomName);
-        mayHoldUnseen = options.consumer != null;
+        unseen = options.consumer == null ? Unseen.NONE : Unseen.OF_AN_EARLIER_RUN;
+        calls = new HandlerCalls(handler, options.timeout);
+        releases = new Releases(this.group, consumer);
         thread = daemon(this::run, "tidemark-worker " + consumer);
     }
 
@@ -95,14 +124,14 @@ public final class Worker implements AutoCloseable {
     }
 
     /**
-     * Ends the worker. Waits for the handler's call under way, acknowledges what is done, and gives back the rest without delay. From within
-     * the handler this returns at once.
+     * Ends the worker. Waits for the handler's call under way, acknowledges what is done, and gives back the rest, whose deliveries don't
+     * count. A random name leaves the group's consumers. From within the handler this returns at once.
      */
     @Override
     public void close() {
         closing.countDown();
         boolean unused = waiting.cancel(false);
-        if (thread != Thread.currentThread()) {
+        if (thread != Thread.currentThread() && !calls.isInside()) {
             var ignored = done.exceptionally(reportedToTheHandler -> null).join();
         }
     }
@@ -114,30 +143,37 @@ public final class Worker implements AutoCloseable {
     // ---- the worker's thread
 
     private void run() {
-        TidemarkException end = null;
-        try {
-            work();
-        } catch (Closed closed) {
-            // The usual end.
-        } catch (TidemarkException e) {
-            end = e;
-        } catch (InterruptedException e) {
-            end = Http.interrupted(e);
-        } catch (Throwable e) {
-            end = TidemarkException.of(TidemarkException.SUBSCRIBER_FAILED, "the handler threw " + e, false, e);
-        }
+        TidemarkException failure = failureOf(this::work);
         over.countDown();
+        TidemarkException atTheEnd = failureOf(this::leave);
+        end(failure == null ? atTheEnd : failure);
+    }
+
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private static @Nullable TidemarkException failureOf(Step step) {
         try {
-            leave();
+            step.run();
+            return null;
+        } catch (Closed usualEnd) {
+            return null;
         } catch (TidemarkException e) {
-            end = end == null ? e : end;
+            return e;
+        } catch (InterruptedException e) {
+            return Http.interrupted(e);
+        } catch (Throwable e) {
+            Throwable why = e instanceof NotTried ? e.getCause() : e;
+            return TidemarkException.of(TidemarkException.SUBSCRIBER_FAILED, "the handler threw " + why, false, why);
         }
-        end(end);
     }
 
     private void work() throws Exception {
-        long extendMs = extendMs(join().settings().getOrDefault("ack_wait", ""));
-        daemon(() -> keep(extendMs), "tidemark-extend " + consumer).start();
+        settings = join().settings();
+        long extendMs = extendMs(settings.getOrDefault("ack_wait", ""));
+        keeper = daemon(() -> keep(extendMs), "tidemark-extend " + consumer);
+        keeper.start();
         boolean foundNone = false;
         while (!isClosed()) {
             // Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
@@ -169,16 +205,23 @@ public final class Worker implements AutoCloseable {
 
     /** Creates the group if need be. Waits for a stream that doesn't exist. */
     private GroupInfo join() throws Exception {
-        Map<String, @Nullable Object> settings = new HashMap<>(options.settings);
+        Map<String, @Nullable Object> wanted = new HashMap<>(options.settings);
+        Duration waitMax = options.waitMax;
+        long beganNs = System.nanoTime();
         while (true) {
             try {
-                return persist(() -> group.join(settings));
+                return persist(() -> group.join(wanted));
             } catch (TidemarkException e) {
-                if (options.untilDone || e.status() != 404 || !e.detail().startsWith("there is no stream")) {
+                if ((options.untilDone && waitMax == null)
+                        || e.status() != 404
+                        || !e.detail().startsWith("there is no stream")) {
                     throw e;
                 }
+                if (waitMax != null && System.nanoTime() - beganNs >= waitMax.toNanos()) {
+                    throw TidemarkException.stillNoStream(group.stream(), waitMax);
+                }
                 // All that the stream will have is newer than this worker.
-                settings.replace("after", "latest", "earliest");
+                wanted.replace("after", "latest", "earliest");
                 pause(e, 10 * FIRST_PAUSE_MS);
             }
         }
@@ -193,27 +236,24 @@ public final class Worker implements AutoCloseable {
     }
 
     private Group.Taken take(Duration wait) {
-        if (mayHoldUnseen) {
+        if (unseen != Unseen.NONE) {
+            // Without this, an ordered group would give later events to their holder first.
             acknowledge(group, holding);
-            releaseUnseen();
+            releases.allHeld(unseen == Unseen.OF_AN_EARLIER_RUN);
         }
-        mayHoldUnseen = true;
-        Group.Taken taken = wait.isZero() ? group.take(consumer, options.max, wait, holding.handled()) : await(wait);
-        mayHoldUnseen = false;
-        return taken;
-    }
-
-    /** Without this, an ordered group would give later events to their holder first. */
-    private void releaseUnseen() {
-        String after = null;
-        do {
-            Group.Page page = group.pending(consumer, after);
-            giveBack(page.events().stream()
-                    .filter(event -> event.state().equals("held"))
-                    .map(Group.Pending::id)
-                    .toList());
-            after = page.next();
-        } while (after != null);
+        unseen = Unseen.OF_A_LOST_RESPONSE;
+        try {
+            Group.Taken taken =
+                    wait.isZero() ? group.take(consumer, options.max, wait, holding.handled()) : await(wait);
+            unseen = Unseen.NONE;
+            return taken;
+        } catch (TidemarkException e) {
+            if (e.status() != 401 || wait.isZero()) {
+                throw e;
+            }
+            // Even a renewed token may expire during the wait. Only a refusal at once is final.
+            return take(Duration.ZERO);
+        }
     }
 
     /** Takes on another thread, so that {@link #close} can end the wait. The server withdraws a take whose connection closes. */
@@ -227,7 +267,8 @@ public final class Worker implements AutoCloseable {
             try {
                 Group.Taken taken = group.take(consumer, options.max, wait);
                 if (!answer.complete(taken)) {
-                    giveBack(taken.events().stream().map(Event::id).toList());
+                    lateGaps.addAll(taken.gaps());
+                    releases.untried(taken.events().stream().map(Event::id).toList());
                 }
             } catch (Throwable e) {
                 answer.completeExceptionally(e);
@@ -238,7 +279,7 @@ public final class Worker implements AutoCloseable {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof TidemarkException failure ? failure : new IllegalStateException(e.getCause());
         } catch (CancellationException e) {
-            boolean unused = request.cancel(true);
+            lateTake = request;
             throw new Closed();
         } catch (InterruptedException e) {
             boolean unused = request.cancel(true);
@@ -248,8 +289,14 @@ public final class Worker implements AutoCloseable {
 
     private void handle(Event event) throws Exception {
         try {
-            handler.handle(event);
+            calls.handle(event);
+        } catch (NotTried e) {
+            throw e;
+        } catch (Error fatal) {
+            unreported = new Failure(event, fatal);
+            throw fatal;
         } catch (Exception why) {
+            unreported = new Failure(event, why);
             handler.failed(event, why);
             refuse(event, why);
             return;
@@ -259,15 +306,18 @@ public final class Worker implements AutoCloseable {
 
     /** In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped. */
     private void refuse(Event event, Exception why) throws Exception {
-        List<String> id = List.of(event.id());
-        var unused = persist(() -> {
+        boolean dead = persist(() -> {
             acknowledge(group, holding);
-            Group.Settled settled = why instanceof Rejection rejection
-                    ? group.reject(consumer, id, rejection.reason())
-                    : group.release(consumer, id);
-            holding.drop(id);
+            return releases.failed(event, why, settings, false);
+        });
+        unreported = null;
+        holding.drop(List.of(event.id()));
+        if (dead) {
+            handler.onDeadLetter(event, why);
+        }
+        var unused = persist(() -> {
             extend(holding);
-            return settled;
+            return holding;
         });
     }
 
@@ -312,12 +362,48 @@ public final class Worker implements AutoCloseable {
     }
 
     /** Acknowledges what is done, for as long as the client's deadline allows, and gives back the rest. */
-    private void leave() {
-        acknowledge(patient, holding);
+    private void leave() throws Exception {
         try {
-            giveBack(holding.open());
+            acknowledge(patient, holding);
+            if (keeper != null && unseen != Unseen.OF_AN_EARLIER_RUN) {
+                keeper.join(LATE_MS * LATE_WAITS_MAX);
+                giveBack();
+            }
+        } finally {
+            if (lateTake != null) {
+                boolean unused = lateTake.cancel(true);
+            }
+        }
+        for (Gap gap : lateGaps) {
+            handler.gap(gap);
+        }
+    }
+
+    private void giveBack() throws InterruptedException {
+        boolean forget = options.consumer == null;
+        try {
+            if (unreported != null) {
+                boolean unused = releases.failed(unreported.event, unreported.why, settings, true);
+            }
+            // Leaving ends a waiting take. But one that is still on its way would join the group again.
+            for (int waits = 0;
+                    lateTake != null && !lateTake.isDone() && waits < LATE_WAITS_MAX && releases.leave(forget);
+                    waits++) {
+                awaitBriefly(lateTake);
+            }
+            if (!releases.leave(forget)) {
+                releases.untried(holding.open());
+            }
         } catch (TidemarkException e) {
             // The events are due after ack_wait.
+        }
+    }
+
+    private static void awaitBriefly(Future<?> request) throws InterruptedException {
+        try {
+            var unused = request.get(LATE_MS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            // The caller looks again.
         }
     }
 
@@ -368,12 +454,6 @@ public final class Worker implements AutoCloseable {
         List<String> ids = events.open();
         if (!ids.isEmpty()) {
             events.drop(group.extend(consumer, ids).ignored());
-        }
-    }
-
-    private void giveBack(List<String> ids) {
-        if (!ids.isEmpty()) {
-            var unused = group.release(consumer, ids, Duration.ZERO);
         }
     }
 

@@ -200,7 +200,7 @@ class DirectIT {
         "http://lb, file://node, false"
     })
     void onlySomeAddressesWouldGetTheToken(String own, String named, boolean used) {
-        Http http = new Http(URI.create(own), "secret", null);
+        Http http = new Http(URI.create(own), new Credentials("secret", null), null);
         assertEquals(used, new Nodes(http, Time.SYSTEM, true).at(named) != null);
         assertEquals(null, new Nodes(http, Time.SYSTEM, false).at(named));
     }

@@ -36,7 +36,8 @@ import picocli.CommandLine.Model.OptionSpec;
 /** The reference pages have every name that the code has, and no other. {@code ConfigurationFileTest} checks the settings. */
 class ReferenceTest {
     /** Options that the page explains once for all commands. */
-    private static final Set<String> COMMON = Set.of("--help", "--version", "--url", "--token", "--no-direct");
+    private static final Set<String> COMMON =
+            Set.of("--help", "--version", "--url", "--token", "--token-file", "--no-direct");
 
     private static void assertSame(Collection<String> inCode, Collection<String> onPage) {
         Set<String> missing = new TreeSet<>(inCode);

@@ -85,6 +85,9 @@ public final class AppendCommand extends StreamCommand {
     @Mixin
     private EndOptions end = new EndOptions();
 
+    @Mixin
+    private ConditionOptions conditions = new ConditionOptions();
+
     @Parameters(
             index = "1",
             arity = "0..1",
@@ -107,8 +110,9 @@ public final class AppendCommand extends StreamCommand {
             new FollowFileRun(client, stream, rules(), retry, terminal, log, place).run();
             return;
         }
-        AppendRun run =
-                new AppendRun(client, made -> end.of(AppendRun.newProducer(made, stream)), rules(), retry, terminal);
+        AppendRun run = new AppendRun(
+                client, made -> conditions.of(end.of(AppendRun.newProducer(made, stream))), rules(), retry, terminal);
+        run.expect(conditions.first());
         run.finishWith(end.reason(file != null));
         InputFile input = new InputFile(file(), terminal);
         int bufferBytes = input.isPipe() ? InputFile.bufferBytes(buffer) : 0;
@@ -148,6 +152,9 @@ public final class AppendCommand extends StreamCommand {
         if (followed != null && end.isGiven()) {
             throw CommandFailure.usage(
                     "--follow-file has no end, so it excludes --finish, --finish-after-idle and --expire-after");
+        }
+        if (followed != null && conditions.isGiven()) {
+            throw CommandFailure.usage("--follow-file excludes --if-match, --if-empty and --fail-if-recreated");
         }
         if (state != null && followed == null) {
             throw CommandFailure.usage("--state needs --follow-file");

@@ -4,6 +4,7 @@ import dev.tidemark.cli.history.ExportNotes;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Appended;
+import dev.tidemark.client.Expect;
 import dev.tidemark.client.Producer;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
@@ -51,6 +52,7 @@ public final class AppendRun {
     private final TidemarkClient client;
     private final InputAdvice advice;
     private Producer producer;
+    private Expect expect = Expect.anything();
     private boolean repeating;
     private final Terminal terminal;
     private final LineRules rules;
@@ -90,7 +92,7 @@ public final class AppendRun {
                 .retryIf(this::mayTryAgain)
                 .build();
         this.advice = new InputAdvice(rules, terminal);
-        this.producer = producer.apply(client);
+        this.producer = producer.apply(client).onWarning(terminal::note);
         this.terminal = terminal;
         this.rules = rules;
         this.retry = retry;
@@ -103,6 +105,11 @@ public final class AppendRun {
     /** Sets the reason with which the stream is finished once all input is stored; null for no finish. Any thread. */
     void finishWith(@Nullable String reason) {
         finish = reason;
+    }
+
+    /** Sets the condition of the first request. Each later one then expects the request before it. */
+    void expect(Expect first) {
+        expect = first;
     }
 
     LineRules rules() {
@@ -267,7 +274,7 @@ public final class AppendRun {
 
     /** Numbers in the input of the lines that the server names. A batch of one line needs no naming. */
     private static Set<Long> refusedLines(TidemarkException refused, Batch batch) {
-        if (!ABOUT_LINES.contains(refused.status()) || refused.stored() != Stored.NO) {
+        if (!ABOUT_LINES.contains(refused.status()) || isAboutCondition(refused) || refused.stored() != Stored.NO) {
             return Set.of();
         }
         if (batch.lines().size() == 1) {
@@ -278,6 +285,10 @@ public final class AppendRun {
                 .filter(number -> !number.isEmpty())
                 .map(number -> batch.numberOf(Long.parseLong(number)))
                 .collect(Collectors.toSet());
+    }
+
+    private static boolean isAboutCondition(TidemarkException refused) {
+        return refused.field("line") == null && refused.detail().contains("If-Match");
     }
 
     /**
@@ -302,7 +313,9 @@ public final class AppendRun {
         }
         begunNs = System.nanoTime();
         try {
-            finished = producer.finish(reason).duplicate() ? "; the stream is finished already" : "; finished";
+            finished = producer.finish(List.of(), reason, expect).duplicate()
+                    ? "; the stream is finished already"
+                    : "; finished";
         } catch (TidemarkException e) {
             CommandFailure why = CommandFailure.of(e, client.toString(), line -> line);
             String state =
@@ -316,11 +329,12 @@ public final class AppendRun {
         begunNs = System.nanoTime();
         while (true) {
             try {
-                stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body));
+                stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body, expect));
                 return;
             } catch (TidemarkException e) {
                 if (repeating && NUMBER_USED.contains(e.type())) {
-                    producer = client.producer(producer.stream(), producer.id(), 0, producer.seq() + 1);
+                    producer = client.producer(producer.stream(), producer.id(), 0, producer.seq() + 1)
+                            .onWarning(terminal::note);
                     underWay = null;
                     return;
                 }
@@ -336,6 +350,7 @@ public final class AppendRun {
 
     private void stored(Batch batch, Appended appended) {
         done = done.plus(batch, appended, rules);
+        expect = expect.after(appended);
         underWay = null;
         away = false;
         if (notedStatus >= 0) {
@@ -372,6 +387,8 @@ public final class AppendRun {
         return retry.isForever()
                 && done.events() > 0
                 && !ABOUT_LINES.contains(refused.status())
+                && refused.status() != 412
+                && !refused.type().equals(TidemarkException.RECREATED)
                 && !refused.type().equals(FINISHED);
     }
 

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -60,6 +61,29 @@ public final class ConsumeCommand extends StreamCommand {
     @Option(names = "--until-done", description = "End once the group has nothing new and nothing pending.")
     private boolean untilDone;
 
+    @Option(
+            names = "--line-end",
+            description =
+                    "End COMMAND's input with a line end, which the shell's 'read' needs (default: the exact payload).")
+    private boolean lineEnd;
+
+    @Option(
+            names = "--shield",
+            description =
+                    "Run COMMAND in a session of its own, so that Ctrl-C and other signals to the process group let it finish. Needs setsid.")
+    private boolean shield;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            converter = TimeLimit.class,
+            description =
+                    "End COMMAND and its children after this time, such as 5m. The delivery fails (default: no limit).")
+    private @Nullable Duration timeout;
+
+    @Mixin
+    private WaitLimit waitLimit = new WaitLimit();
+
     @Option(names = "--output", paramLabel = "FORM", description = EventForm.HELP, defaultValue = "json")
     private EventForm output = EventForm.json;
 
@@ -73,6 +97,9 @@ public final class ConsumeCommand extends StreamCommand {
         if (!command.isEmpty() && spec != null && !isCommandBehindDashes(spec)) {
             throw CommandFailure.usage("put -- before the command: tidemark consume STREAM GROUP -- COMMAND");
         }
+        if (command.isEmpty() && (lineEnd || shield || timeout != null)) {
+            throw CommandFailure.usage("--line-end, --shield and --timeout need a command after --");
+        }
         new ConsumeRun(
                         server.builder()
                                 .deadline(PATIENCE)
@@ -80,7 +107,7 @@ public final class ConsumeCommand extends StreamCommand {
                                 .build(),
                         terminal,
                         new EventPrinter(terminal, output),
-                        command)
+                        command.isEmpty() ? null : new JobCommand(command, shield, lineEnd))
                 .run(Arguments.stream(stream), Arguments.group(group), options());
     }
 
@@ -94,6 +121,9 @@ public final class ConsumeCommand extends StreamCommand {
         Consume options = Consume.defaults().settings(Arguments.settings(settings));
         options = consumer == null ? options : options.as(consumer);
         options = untilDone ? options.untilDone() : options;
+        options = timeout == null ? options : options.timeout(timeout);
+        Duration waitMax = waitLimit.time();
+        options = waitMax == null ? options : options.waiting(waitMax);
         try {
             return options.max(max);
         } catch (IllegalArgumentException e) {

@@ -6,14 +6,13 @@ import dev.tidemark.client.Consume;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.Gap;
 import dev.tidemark.client.Handler;
+import dev.tidemark.client.NotTried;
 import dev.tidemark.client.Rejection;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.Worker;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -30,13 +29,13 @@ final class ConsumeRun implements Handler {
     private final TidemarkClient server;
     private final Terminal terminal;
     private final EventPrinter printer;
-    private final List<String> command;
+    private final @Nullable JobCommand command;
 
     private boolean everAnswered;
     private boolean lossNoted;
 
-    /** @param command empty to print the events */
-    ConsumeRun(TidemarkClient server, Terminal terminal, EventPrinter printer, List<String> command) {
+    /** @param command null to print the events */
+    ConsumeRun(TidemarkClient server, Terminal terminal, EventPrinter printer, @Nullable JobCommand command) {
         this.server = server;
         this.terminal = terminal;
         this.printer = printer;
@@ -68,18 +67,13 @@ final class ConsumeRun implements Handler {
 
     @Override
     public void handle(Event event) throws IOException, InterruptedException {
-        if (command.isEmpty()) {
-            printer.print(event);
-            terminal.flush();
-            return;
+        int exitCode;
+        try {
+            exitCode = command == null ? print(event) : command.run(event);
+        } catch (CommandFailure | Terminal.Closed e) {
+            // This failure isn't the event's, and would make dead letters of all events.
+            throw new NotTried(e);
         }
-        Process process = start(event);
-        try (OutputStream input = process.getOutputStream()) {
-            input.write(event.payload());
-        } catch (IOException unread) {
-            // A command needn't read its input. Its exit code decides.
-        }
-        int exitCode = process.waitFor();
         if (exitCode == REJECTS) {
             throw new Rejection("exit code " + exitCode);
         }
@@ -88,30 +82,23 @@ final class ConsumeRun implements Handler {
         }
     }
 
-    private Process start(Event event) {
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
-                .redirectError(ProcessBuilder.Redirect.INHERIT);
-        builder.environment().put("EVENT_ID", event.id());
-        builder.environment().put("EVENT_DELIVERIES", Long.toString(event.deliveries()));
-        builder.environment().put("EVENT_CONTENT_TYPE", event.contentType());
-        try {
-            return builder.start();
-        } catch (IOException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()));
-        }
+    private int print(Event event) {
+        printer.print(event);
+        terminal.flush();
+        return 0;
     }
 
-    /** A failure that isn't the event's ends the run. Else it would make dead letters of all events. */
     @Override
-    public void failed(Event event, Exception why) throws Exception {
-        if (why instanceof CommandFailure || why instanceof Terminal.Closed) {
-            throw why;
-        }
+    public void failed(Event event, Exception why) {
         terminal.note(event.id() + ": " + why.getMessage() + " in delivery " + event.deliveries()
-                + (why instanceof Rejection
-                        ? "; it is a dead letter"
-                        : "; it is released, or dead after its last delivery"));
+                + (why instanceof Rejection ? "; it is a dead letter" : ""));
+    }
+
+    @Override
+    public void onDeadLetter(Event event, Exception why) {
+        if (!(why instanceof Rejection)) {
+            terminal.note(event.id() + ": that was its last delivery; it is a dead letter");
+        }
     }
 
     @Override

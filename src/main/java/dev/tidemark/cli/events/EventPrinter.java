@@ -5,6 +5,7 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.Gap;
+import dev.tidemark.client.Matches;
 import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkException;
 import java.util.List;
@@ -97,9 +98,9 @@ final class EventPrinter {
         return incomplete(lack, found.cursor());
     }
 
-    void print(Tail found) {
-        found.gaps().forEach(this::note);
-        found.events().forEach(this::print);
+    void print(Matches found) {
+        found.tail().gaps().forEach(this::note);
+        found.tail().events().forEach(this::print);
         terminal.flush();
         noteIncomparable(found.incomparable());
     }

@@ -5,6 +5,7 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.Gap;
+import dev.tidemark.client.Matches;
 import dev.tidemark.client.Subscriber;
 import dev.tidemark.client.Subscription;
 import dev.tidemark.client.Tail;
@@ -27,10 +28,12 @@ final class FollowRun implements Subscriber {
     private final TidemarkClient server;
     private final Terminal terminal;
     private final EventPrinter printer;
+    private final WaitLimit waitLimit;
     private boolean everConnected;
     private boolean lossNoted;
 
-    FollowRun(TidemarkClient server, Terminal terminal, EventPrinter printer) {
+    FollowRun(TidemarkClient server, Terminal terminal, EventPrinter printer, WaitLimit waitLimit) {
+        this.waitLimit = waitLimit;
         this.server = server;
         this.terminal = terminal;
         this.printer = printer;
@@ -55,15 +58,16 @@ final class FollowRun implements Subscriber {
      * @param options gives a subscription the view and the filter of the search
      */
     void run(NewestMatches search, UnaryOperator<Follow> options) {
-        Tail found = find(search);
-        if (found == null) {
+        Matches matches = find(search);
+        if (matches == null) {
             await(search.stream(), options.apply(Follow.earliest()));
             return;
         }
+        Tail found = matches.tail();
         found.gaps().forEach(printer::note);
         found.events().stream().filter(event -> !event.isFinish()).forEach(printer::print);
         terminal.flush();
-        printer.noteIncomparable(found.incomparable());
+        printer.noteIncomparable(matches.incomparable());
         if (!found.complete()) {
             terminal.note(printer.incomplete(found));
         }
@@ -71,12 +75,13 @@ final class FollowRun implements Subscriber {
     }
 
     /** Searches until no part of the stream is away. Returns null if the stream doesn't exist. */
-    private @Nullable Tail find(NewestMatches search) {
+    private @Nullable Matches find(NewestMatches search) {
         for (; ; Terminal.pause(LOOK_EVERY_MS)) {
             try {
-                Tail found = search.find(server, () -> everConnected = true);
+                Matches matches = search.find(server, () -> everConnected = true);
+                Tail found = matches.tail();
                 if (found.complete() || found.next() != null || !found.gaps().isEmpty()) {
-                    return found;
+                    return matches;
                 }
                 noteLoss("the server can't search all events now");
             } catch (TidemarkException e) {
@@ -93,8 +98,9 @@ final class FollowRun implements Subscriber {
 
     private void await(String stream, Follow earliest) {
         terminal.note(StartOptions.waitingFor(stream));
+        long beganNs = System.nanoTime();
         do {
-            Terminal.pause(LOOK_EVERY_MS);
+            waitLimit.pause(stream, beganNs);
         } while (follow(stream, earliest));
     }
 

@@ -3,6 +3,7 @@ package dev.tidemark.cli.events;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.Gap;
+import dev.tidemark.client.Matches;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkClient;
@@ -23,14 +24,15 @@ record NewestMatches(String stream, int n, View view, String filter) {
      *
      * @param answered runs when the server has answered for the first time
      */
-    Tail find(TidemarkClient client, Runnable answered) {
-        Tail newest = client.tail(stream, n, view, filter);
+    Matches find(TidemarkClient client, Runnable answered) {
+        Matches newest = client.search(stream, n, view, filter);
         answered.run();
-        String next = newest.next();
+        String next = newest.tail().next();
         return next == null ? newest : withOlder(client, newest, next);
     }
 
-    private Tail withOlder(TidemarkClient client, Tail newest, String before) {
+    private Matches withOlder(TidemarkClient client, Matches first, String before) {
+        Tail newest = first.tail();
         Deque<Event> events = new ArrayDeque<>(newest.events());
         Deque<Gap> gaps = new ArrayDeque<>(newest.gaps());
         ReadRange range = ReadRange.all()
@@ -40,7 +42,7 @@ record NewestMatches(String stream, int n, View view, String filter) {
                 .before(before)
                 .limit(n - events.size())
                 .takingGaps(gaps::addFirst);
-        long incomparable = newest.incomparable();
+        long incomparable = first.incomparable();
         boolean whole = true;
         String stop = null;
         try (EventReader older = client.read(stream, range)) {
@@ -59,13 +61,13 @@ record NewestMatches(String stream, int n, View view, String filter) {
             }
             whole = false;
         }
-        return new Tail(
+        Tail all = new Tail(
                 List.copyOf(events),
                 whole && stop == null && gaps.isEmpty(),
                 newest.cursor(),
                 newest.missingMembers(),
                 stop,
-                gaps.stream().distinct().toList(),
-                incomparable);
+                gaps.stream().distinct().toList());
+        return new Matches(all, incomparable);
     }
 }

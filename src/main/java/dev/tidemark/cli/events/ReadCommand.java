@@ -57,7 +57,7 @@ public final class ReadCommand extends StreamCommand {
                 throw CommandFailure.usage("--follow has no end, so it excludes --before, --to, --limit and --reverse");
             }
             Follow from = start.follow(server, name, terminal, Follow.earliest());
-            new FollowRun(server.builder().build(), terminal, printer)
+            new FollowRun(server.builder().build(), terminal, printer, start.waitLimit)
                     .run(name, filter.of(from), filter.of(Follow.earliest()));
             return;
         }

@@ -12,6 +12,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The place where reading starts: options of {@code tail} and {@code read}. */
@@ -28,6 +29,9 @@ final class StartOptions {
     @Option(names = "--wait", description = "Wait for a stream that doesn't exist yet, as --follow always does.")
     private boolean waits;
 
+    @Mixin
+    WaitLimit waitLimit = new WaitLimit();
+
     /** The note for a stream that is waited for. */
     static String waitingFor(String stream) {
         return "there is no stream '" + Problem.quote(stream) + "' yet; waiting for it";
@@ -35,13 +39,14 @@ final class StartOptions {
 
     /** With {@code --wait}, returns once the stream exists. */
     void await(ServerOptions server, String stream, Terminal terminal) {
-        if (waits) {
+        if (waits || waitLimit.time() != null) {
+            long beganNs = System.nanoTime();
             boolean unused = server.ask(client -> {
                 for (boolean first = true; !exists(client, stream); first = false) {
                     if (first) {
                         terminal.note(waitingFor(stream));
                     }
-                    Terminal.pause(FollowRun.LOOK_EVERY_MS);
+                    waitLimit.pause(stream, beganNs);
                 }
                 return true;
             });

@@ -4,8 +4,8 @@ import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Follow;
+import dev.tidemark.client.Matches;
 import dev.tidemark.client.ReadRange;
-import dev.tidemark.client.Tail;
 import dev.tidemark.client.View;
 import dev.tidemark.event.Limits;
 import java.util.Locale;
@@ -79,7 +79,7 @@ public final class TailCommand extends StreamCommand {
         }
         if (follow) {
             Follow from = start.follow(server, name, terminal, Follow.tail(newest));
-            new FollowRun(server.builder().build(), terminal, printer)
+            new FollowRun(server.builder().build(), terminal, printer, start.waitLimit)
                     .run(name, withOptions(from), withOptions(Follow.earliest()));
             return;
         }
@@ -95,14 +95,14 @@ public final class TailCommand extends StreamCommand {
     private void search(NewestMatches search, EventPrinter printer) {
         if (follow) {
             // The run retries by itself, and says so.
-            new FollowRun(server.builder().retryIf(failed -> false).build(), terminal, printer)
+            new FollowRun(server.builder().retryIf(failed -> false).build(), terminal, printer, start.waitLimit)
                     .run(search, this::withOptions);
             return;
         }
-        Tail found = server.ask(client -> search.find(client, () -> {}));
+        Matches found = server.ask(client -> search.find(client, () -> {}));
         printer.print(found);
-        if (!found.complete()) {
-            throw CommandFailure.refused(printer.incomplete(found));
+        if (!found.tail().complete()) {
+            throw CommandFailure.refused(printer.incomplete(found.tail()));
         }
     }
 

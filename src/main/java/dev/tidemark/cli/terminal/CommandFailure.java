@@ -93,7 +93,9 @@ public final class CommandFailure extends RuntimeException {
     public static String refusal(TidemarkException refused, LongUnaryOperator lineOf) {
         String title = refused.field("title");
         if (title == null) {
-            return "the server answered with HTTP status " + refused.status();
+            return refused.type().startsWith("urn:tidemark:")
+                    ? refused.detail()
+                    : "the server answered with HTTP status " + refused.status();
         }
         String detail = refused.field("detail");
         String lines = refused.field("lines");

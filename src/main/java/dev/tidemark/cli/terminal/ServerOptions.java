@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -32,6 +33,15 @@ public final class ServerOptions {
             paramLabel = "TOKEN",
             description = "Token for a server that asks for one; better given as TIDEMARK_TOKEN.")
     private @Nullable String token;
+
+    @Option(
+            names = "--token-file",
+            scope = ScopeType.INHERIT,
+            paramLabel = "FILE",
+            description = "File with the token. It is read again when the server refuses the token.")
+    private @Nullable String tokenFile;
+
+    private @Nullable Supplier<String> tokens;
 
     @Option(
             names = "--no-direct",
@@ -71,11 +81,17 @@ public final class ServerOptions {
             throw CommandFailure.usage(
                     "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");
         }
+        builder = builder.answerWithin(ANSWER_WITHIN).deadline(ANSWER_WITHIN);
+        if (tokenFile != null) {
+            if (token != null) {
+                throw CommandFailure.usage("--token and --token-file exclude each other");
+            }
+            tokens = tokens == null ? new TokenFile(tokenFile).tokens() : tokens;
+            return builder.token(tokens);
+        }
         String given = token == null ? System.getenv("TIDEMARK_TOKEN") : token;
         try {
-            return (given == null || given.isEmpty() ? builder : builder.token(given))
-                    .answerWithin(ANSWER_WITHIN)
-                    .deadline(ANSWER_WITHIN);
+            return given == null || given.isEmpty() ? builder : builder.token(given);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--token: has characters that no token has");
         }

@@ -1,0 +1,75 @@
+package dev.tidemark.client;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Calls a worker's handler. With a time limit, each call has a thread of its own, because a call may ignore its interrupt. */
+final class HandlerCalls {
+    /** Time for an interrupted call to end, before its event is released. */
+    private static final long GRACE_MS = 3_000;
+
+    private static final int HANGING_MAX = 16;
+
+    private final Handler handler;
+    private final @Nullable Duration limit;
+    /** Written by the worker's thread, read by any. */
+    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+
+    HandlerCalls(Handler handler, @Nullable Duration limit) {
+        this.handler = handler;
+        this.limit = limit;
+    }
+
+    /** True on the thread of a call with a time limit. */
+    boolean isInside() {
+        return running.contains(Thread.currentThread());
+    }
+
+    /** Throws the handler's exception, or {@link TimeoutException} at the limit. */
+    void handle(Event event) throws Exception {
+        if (limit == null) {
+            handler.handle(event);
+            return;
+        }
+        FutureTask<Event> call = new FutureTask<>(() -> {
+            handler.handle(event);
+            return event;
+        });
+        Thread thread = start(call);
+        try {
+            var unused = call.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            running.remove(thread);
+        } catch (ExecutionException e) {
+            running.remove(thread);
+            if (e.getCause() instanceof Error fatal) {
+                throw fatal;
+            }
+            throw e.getCause() instanceof Exception thrown ? thrown : e;
+        } catch (TimeoutException e) {
+            TimeoutException late = new TimeoutException("timed out after " + Reasons.time(limit));
+            late.setStackTrace(thread.getStackTrace());
+            thread.interrupt();
+            thread.join(GRACE_MS);
+            throw late;
+        }
+    }
+
+    private Thread start(Runnable call) {
+        running.removeIf(thread -> !thread.isAlive());
+        if (running.size() >= HANGING_MAX) {
+            throw new NotTried(
+                    new IllegalStateException(HANGING_MAX + " calls of the handler have timed out, and still run"));
+        }
+        Thread thread = new Thread(call, "tidemark-handler");
+        thread.setDaemon(true);
+        running.add(thread);
+        thread.start();
+        return thread;
+    }
+}

@@ -1,0 +1,135 @@
+package dev.tidemark.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.tidemark.cli.FakeServer;
+import dev.tidemark.cli.FakeServer.Answer;
+import dev.tidemark.support.Command;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Refusals that the client gets over: an expired token, and the fields that an older server lacks. */
+@Timeout(60)
+class RefusalsIT {
+    private static final Answer EXPIRED = Answer.problem(401, "\"title\":\"Unauthorized\"");
+    private static final Answer NO_STREAMS = json("{'streams':[],'next':null}");
+
+    private static Answer json(String body) {
+        return Answer.json(200, body.replace('\'', '"'));
+    }
+
+    private static Answer unknown(String field) {
+        return Answer.problem(400, "\"parameter\":\"" + field + "\"");
+    }
+
+    @Test
+    void aTokenIsRenewedOnlyAfterARefusalAndNotForEver() {
+        try (FakeServer server = new FakeServer()) {
+            AtomicInteger asked = new AtomicInteger();
+            TidemarkClient client = TidemarkClient.builder(server.url())
+                    .token(() -> {
+                        if (asked.incrementAndGet() == 2) {
+                            throw new IllegalStateException("the login service is down");
+                        }
+                        return "t" + asked;
+                    })
+                    .build();
+            server.answer(request -> request.token().endsWith("t3") ? NO_STREAMS : EXPIRED);
+            assertEquals(0, client.streams("").count() + client.streams("").count());
+            assertEquals(3, asked.get());
+
+            server.answer(request -> EXPIRED);
+            server.refuseStreams(EXPIRED);
+            for (CompletableFuture<Void> done : List.of(
+                    client.subscribe("s", Follow.latest(), event -> {}).done(),
+                    client.consume("s", "g", event -> {}).done())) {
+                assertEquals(
+                        "401 Unauthorized",
+                        assertThrows(CompletionException.class, done::join)
+                                .getCause()
+                                .getMessage());
+            }
+        }
+    }
+
+    @Test
+    void aCommandReadsItsTokenFileAgain(@TempDir Path dir) throws IOException {
+        Path file = Files.writeString(dir.resolve("token"), "old\n");
+        Path renewed = Files.writeString(dir.resolve("renewed"), "new\n");
+        try (FakeServer server = new FakeServer()) {
+            server.answer(request -> renewed.toFile().renameTo(file.toFile()) ? EXPIRED : NO_STREAMS);
+            assertEquals(
+                    0,
+                    Command.against(server.url(), "streams", "--token-file", file.toString())
+                            .exit());
+            assertEquals(
+                    List.of("Bearer old", "Bearer new"),
+                    server.requests().stream().map(FakeServer.Request::token).toList());
+        }
+    }
+
+    @Test
+    void aListWalksThePagesOfAServerWithoutPrefixes() {
+        try (FakeServer server = new FakeServer()) {
+            server.answer(request -> switch (request.uri()) {
+                case "/v1/streams" -> json("{'streams':[{'stream':'a'},{'stream':'b1'}],'next':'b1'}");
+                case "/v1/streams?after=b1" -> json("{'streams':[],'next':'b2'}");
+                case "/v1/streams?after=b2" -> json("{'streams':[{'stream':'b3'}],'next':null}");
+                default -> unknown("prefix");
+            });
+            TidemarkClient client = TidemarkClient.builder(server.url())
+                    .retryIf(failed -> false)
+                    .build();
+            assertEquals(
+                    List.of("b1", "b3"),
+                    client.streams("b").map(ListedStream::name).toList());
+
+            server.answer(request -> json("{'streams':[],'missing_shards':[1]}"));
+            assertEquals(
+                    TidemarkException.INCOMPLETE,
+                    assertThrows(TidemarkException.class, () -> client.streams(""))
+                            .type());
+        }
+    }
+
+    @Test
+    void aWorkerFallsBackToPlainReleases() {
+        List<String> released = new CopyOnWriteArrayList<>();
+        try (FakeServer server = new FakeServer()) {
+            server.answer(request -> {
+                JsonObject body = new JsonObject(request.body());
+                if (body.containsKey("reason") || body.containsKey("untried")) {
+                    return unknown(body.containsKey("reason") ? "reason" : "untried");
+                }
+                if (request.uri().endsWith("/release")) {
+                    released.add(body.getJsonArray("ids").getString(0));
+                }
+                return switch (request.uri().replaceFirst(".*/", "")) {
+                    case "g" -> json("{'settings':{}}");
+                    case "take" ->
+                        json("{'events':[{'id':'a','cursor':'a','data':1},{'id':'b','cursor':'b','data':2}]}");
+                    case "leave" -> Answer.json(404, "{}");
+                    default -> json("{'count':1,'ignored':[]}");
+                };
+            });
+            CompletableFuture<Worker> worker = new CompletableFuture<>();
+            worker.complete(TidemarkClient.at(server.url()).consume("s", "g", event -> {
+                worker.join().close();
+                throw new IOException("failed");
+            }));
+            worker.join().done().join();
+        }
+        assertEquals(List.of("a", "b"), released);
+    }
+}
