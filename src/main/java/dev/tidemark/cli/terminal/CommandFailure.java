@@ -51,6 +51,11 @@ public final class CommandFailure extends RuntimeException {
      * @param lineOf turns the number of a line in the request into its number in the input
      */
     public static CommandFailure of(TidemarkException failed, String server, LongUnaryOperator lineOf) {
+        if (failed.status() == 400
+                && "order_key".equals(failed.field("parameter"))
+                && failed.field("position") != null) {
+            return usage(failed.detail());
+        }
         if (failed.status() > 0) {
             return isAboutFilter(failed) ? wrongFilter(failed) : refused(refusal(failed, lineOf));
         }
