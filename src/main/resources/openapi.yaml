@@ -23,7 +23,8 @@ info:
     path names another stream, as after a proxy has decoded `%2F`.
 
     Answers as `application/x-ndjson` and `text/event-stream` come line by line: their schema here is that of one line, or of
-    the `data` of one event. WebSocket messages are described in `/asyncapi.yaml`.
+    the `data` of one event. Beside JSON they stand under `x-streamed-content`, because generated clients can't read them.
+    WebSocket messages are described in `/asyncapi.yaml`.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -92,10 +93,11 @@ paths:
                     type: [string, 'null']
                   complete:
                     description: False if some shards of a cluster don't answer now, so that their streams are missing here.
-                    const: false
+                    type: boolean
+                    not: {const: true}
                   missing_shards:
                     type: array
-                    items: {type: integer, minimum: 0}
+                    items: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -244,11 +246,11 @@ paths:
         - name: Producer-Epoch
           in: header
           description: Begins anew with each start of the producer. A newer epoch fences the older ones off.
-          schema: {type: integer, minimum: 0, maximum: 9007199254740991}
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
         - name: Producer-Seq
           in: header
           description: Number of the request in its epoch, from 0, each time one more.
-          schema: {type: integer, minimum: 0, maximum: 9007199254740991}
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
         - name: If-Match
           in: header
           description: Store the events only if this cursor or id, in quotes, is that of the stream's last event.
@@ -266,13 +268,13 @@ paths:
         description: Needed unless the request has `finish`.
         content:
           application/json:
-            schema: true
+            schema: {}
           application/x-ndjson:
-            schema: true
+            schema: {}
           application/vnd.tidemark.events+ndjson:
             schema: {$ref: '#/components/schemas/Envelope'}
           '*/*':
-            schema: true
+            schema: {}
       responses:
         '200':
           description: The request was stored before; the answer has its ids.
@@ -303,7 +305,7 @@ paths:
           headers:
             Producer-Expected-Seq:
               description: The sequence number that comes next, after a gap.
-              schema: {type: integer}
+              schema: {type: integer, format: int64}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -350,7 +352,7 @@ paths:
         - name: limit
           in: query
           description: Most events of the answer. In JSON 1000 by default and at most 10000; without limit in NDJSON.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1}
         - name: order
           in: query
           schema: {type: string, enum: [asc, desc], default: asc}
@@ -388,14 +390,15 @@ paths:
         - $ref: '#/components/parameters/member'
       responses:
         '200':
-          description: The events.
+          description: The events. `Accept` may also ask for `application/x-ndjson` or `text/event-stream`.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Page'}
+          x-streamed-content:
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/EventLine'}
             text/event-stream:
-              schema: true
+              schema: {}
         '204':
           description: An event stream whose `Last-Event-ID` has reached the stream's finish. Browsers don't ask again.
         '400': {$ref: '#/components/responses/Problem'}
@@ -435,13 +438,13 @@ paths:
               schema: {$ref: '#/components/schemas/EventId'}
             Event-At:
               description: Time of the id, Unix milliseconds. Missing in adopted streams whose ids aren't times.
-              schema: {type: integer}
+              schema: {type: integer, format: int64}
             Event-Time:
               description: The time that the event claims, Unix milliseconds.
-              schema: {type: integer}
+              schema: {type: integer, format: int64}
           content:
             '*/*':
-              schema: true
+              schema: {}
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Gone'}
@@ -481,14 +484,11 @@ paths:
           schema: {type: boolean}
       responses:
         '200':
-          description: The newest events, oldest first.
+          description: The newest events, oldest first. `Accept` may also ask for `application/x-ndjson`.
           content:
             application/json:
-              schema:
-                oneOf:
-                  - $ref: '#/components/schemas/Tail'
-                  - $ref: '#/components/schemas/MemberKeys'
-                  - $ref: '#/components/schemas/MemberEvents'
+              schema: {$ref: '#/components/schemas/Tail'}
+          x-streamed-content:
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/EventLine'}
         '400': {$ref: '#/components/responses/Problem'}
@@ -691,14 +691,14 @@ paths:
                 required: [format, name, generation, created, deleted, settings]
                 additionalProperties: false
                 properties:
-                  format: {const: 1}
+                  format: {type: integer, minimum: 1, maximum: 1}
                   name: {type: string}
                   generation: {$ref: '#/components/schemas/Generation'}
-                  created: {type: integer}
+                  created: {type: integer, format: int64}
                   deleted: {type: boolean}
                   settings: {type: object}
                   life: {type: object, description: 'Only there if the stream has had a lifetime, or may be finished.'}
-                  revision: {type: integer, description: 'The number of changes since the creation, unless that is 0.'}
+                  revision: {type: integer, format: int64, description: 'The number of changes since the creation, unless that is 0.'}
                   member: {type: object, description: Only there in a member of a spread stream.}
                   key_ends: {type: object, description: 'Only there in an adopted stream, for the ends that its events don''t show.'}
                   adopt:
@@ -712,7 +712,7 @@ paths:
                       hold: {type: boolean}
                       respect_groups: {type: boolean}
                       ignore_groups: {type: array, items: {type: string}}
-                      ignore_idle_ms: {type: integer, minimum: 0}
+                      ignore_idle_ms: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -803,10 +803,11 @@ paths:
                     type: [string, 'null']
                   complete:
                     description: False if the groups of some shards are missing, because their node is unreachable or lacks this route.
-                    const: false
+                    type: boolean
+                    not: {const: true}
                   missing_shards:
                     type: array
-                    items: {type: integer, minimum: 0}
+                    items: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1219,7 +1220,7 @@ paths:
                 required: [status]
                 additionalProperties: false
                 properties:
-                  status: {const: ok}
+                  status: {type: string, const: ok}
         default: {$ref: '#/components/responses/Refused'}
 
   /health/ready:
@@ -1373,7 +1374,7 @@ components:
       headers:
         Retry-After:
           required: true
-          schema: {type: integer}
+          schema: {type: integer, format: int64}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -1382,7 +1383,7 @@ components:
       headers:
         Retry-After:
           required: true
-          schema: {type: integer}
+          schema: {type: integer, format: int64}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -1406,45 +1407,55 @@ components:
       pattern: '^[0-9A-Za-z]{11}$'
     Count:
       type: integer
+      format: int64
       minimum: 0
 
     Finished:
       description: The stream takes no more events. In a read or a tail, only there if the answer has reached the finish.
-      const: true
+      type: boolean
+      not: {const: false}
 
     Event:
       type: object
       required: [id, cursor]
       additionalProperties: false
-      oneOf:
-        - required: [data]
-        - required: [text]
-        - required: [base64]
+      if: {type: object}
+      then:
+        oneOf:
+          - required: [data]
+          - required: [text]
+          - required: [base64]
       properties:
         id: {$ref: '#/components/schemas/EventId'}
         cursor: {$ref: '#/components/schemas/Cursor'}
         deliveries:
           description: Only from a group. How often it has given the event, this time included.
           type: integer
+          format: int64
           minimum: 1
         at:
           description: Time of the id, Unix milliseconds.
           type: integer
+          format: int64
         time:
           description: The time that the event claims, Unix milliseconds.
           type: integer
+          format: int64
         content_type:
           description: Left out for `application/json`.
           type: string
         provisional:
           description: The event may still get another place in the order.
-          const: true
+          type: boolean
+          not: {const: false}
         finish:
           description: The event is the stream's finish, its last one. Its `data` has the `reason`.
-          const: true
+          type: boolean
+          not: {const: false}
         late:
           description: The event came after its time was final, and has the id of its arrival.
-          const: true
+          type: boolean
+          not: {const: false}
         data:
           description: The payload, if its type is JSON. Always the last field.
         text:
@@ -1471,62 +1482,19 @@ components:
         events:
           description: How many events are missing. Only there if that is known exactly.
           type: integer
+          format: int64
           minimum: 1
         member:
           description: The member of a spread stream whose events are missing.
           type: integer
+          format: int64
           minimum: 0
 
     MissingMembers:
       description: The members of a spread stream that didn't answer, and whose events and figures are left out. Missing if all have answered.
       type: array
       minItems: 1
-      items: {type: integer, minimum: 0}
-
-    MemberKeys:
-      description: |
-        The members' owners. With `keys`, only the members that have answered, and their newest ids. Choose the newest of all ids above the
-        highest `expired`. They are complete if every member has answered, and every `unsure_through` is below them.
-      type: object
-      required: [stream, generation, spread, members]
-      additionalProperties: false
-      properties:
-        stream: {type: string}
-        generation: {$ref: '#/components/schemas/Generation'}
-        spread: {type: integer}
-        timeout_ms: {type: integer, description: Without `keys`. Leave out a member that is silent for so long.}
-        bytes_max: {type: integer, description: Without `keys`. The greatest size of a tail. The pairs of one `between` get equal shares of it.}
-        members:
-          type: array
-          items:
-            type: object
-            required: [member, shard, owner]
-            additionalProperties: false
-            properties:
-              member: {type: integer}
-              shard: {type: integer}
-              owner: {type: [string, 'null'], description: The address of the member's node; null while it has none.}
-              keys: {type: array, items: {$ref: '#/components/schemas/EventId'}, description: Oldest first.}
-              bytes: {type: array, items: {type: integer}, description: The size of each key's event as JSON.}
-              newest: {$ref: '#/components/schemas/EventIdOrNull', description: Its newest event before the keys were read.}
-              tail: {$ref: '#/components/schemas/EventIdOrNull', description: The member's place behind its keys.}
-              frontier: {$ref: '#/components/schemas/EventIdOrNull', description: The member gets no more events up to here.}
-              sealed: {$ref: '#/components/schemas/EventIdOrNull', description: The frontiers of all members have passed this.}
-              expired: {$ref: '#/components/schemas/EventIdOrNull', description: Retention has removed its events up to here.}
-              unsure_through: {$ref: '#/components/schemas/EventIdOrNull', description: Events up to here may be missing among its keys.}
-
-    MemberEvents:
-      description: The events that `between` names, pair by pair. Those of a silent member are left out, and so are the oldest ones of a large answer.
-      type: object
-      required: [stream, generation, events]
-      additionalProperties: false
-      properties:
-        stream: {type: string}
-        generation: {$ref: '#/components/schemas/Generation'}
-        missing_members: {$ref: '#/components/schemas/MissingMembers'}
-        events:
-          type: array
-          items: {$ref: '#/components/schemas/Event'}
+      items: {type: integer, format: int64, minimum: 0}
 
     EventLine:
       description: An event, which has no `type`, or a control line.
@@ -1535,16 +1503,16 @@ components:
         - type: object
           required: [type, from, to, reason]
           properties:
-            type: {const: gap}
+            type: {type: string, const: gap}
             from: {$ref: '#/components/schemas/EventIdOrNull'}
             to: {$ref: '#/components/schemas/EventIdOrNull'}
             reason: {type: string}
-            events: {type: integer, minimum: 1}
-            member: {type: integer, minimum: 0}
+            events: {type: integer, format: int64, minimum: 1}
+            member: {type: integer, format: int64, minimum: 0}
         - type: object
           required: [type, cursor, complete]
           properties:
-            type: {const: end}
+            type: {type: string, const: end}
             cursor: {$ref: '#/components/schemas/Cursor'}
             next: {$ref: '#/components/schemas/SearchStop'}
             searched: {$ref: '#/components/schemas/Searched'}
@@ -1564,14 +1532,14 @@ components:
           description: A read with a filter has found nothing for 5 s.
           required: [type, cursor, searched]
           properties:
-            type: {const: heartbeat}
+            type: {type: string, const: heartbeat}
             cursor: {$ref: '#/components/schemas/Cursor'}
             searched: {$ref: '#/components/schemas/Searched'}
         - type: object
           description: The answer broke off.
           required: [type, problem, title, status, detail, retryable]
           properties:
-            type: {const: error}
+            type: {type: string, const: error}
 
     Searched:
       description: How far a request with a filter has looked.
@@ -1582,14 +1550,17 @@ components:
         events:
           description: Number of events that were looked at.
           type: integer
+          format: int64
           minimum: 0
         incomparable:
           description: Number of events that were left out after a condition failed on a value of another type. Absent if there is none.
           type: integer
+          format: int64
           minimum: 1
         at:
           description: Time of the place at which the search stands, in Unix milliseconds, if that place has one.
           type: integer
+          format: int64
 
     SearchStop:
       description: Only in a tail with a filter. If the search has stopped early, the cursor to go on from with `order=desc&before=`; otherwise null.
@@ -1597,8 +1568,18 @@ components:
       pattern: '^[123][0-9A-Za-z]{22,}$'
 
     Tail:
+      description: |
+        Has `events`, `complete`, `cursor` and `seam`, unless the request reads a spread stream in two phases. The first phase gets
+        `members`. The second gets the `events` that `between` names, pair by pair, without those of a silent member, and without the
+        oldest ones of a large answer.
       type: object
-      required: [stream, events, complete, cursor, seam]
+      required: [stream]
+      if: {required: [generation]}
+      then:
+        oneOf:
+          - required: [generation, spread, members]
+          - required: [generation, events]
+      else: {required: [events, complete, cursor, seam]}
       additionalProperties: false
       properties:
         stream: {type: string}
@@ -1619,9 +1600,35 @@ components:
         behind:
           description: Number of entries that Redis has and that an adopted stream lacks as yet. Only there while it catches up.
           type: integer
+          format: int64
           minimum: 1
         cursor: {$ref: '#/components/schemas/Cursor'}
         seam: {$ref: '#/components/schemas/Seam'}
+        generation: {$ref: '#/components/schemas/Generation'}
+        spread: {type: integer, format: int64}
+        timeout_ms: {type: integer, format: int64, description: Without `keys`. Leave out a member that is silent for so long.}
+        bytes_max: {type: integer, format: int64, description: Without `keys`. The greatest size of a tail. The pairs of one `between` get equal shares of it.}
+        members:
+          description: |
+            The members' owners. With `keys`, only the members that have answered, and their newest ids. Choose the newest of all ids above
+            the highest `expired`. They are complete if every member has answered, and every `unsure_through` is below them.
+          type: array
+          items:
+            type: object
+            required: [member, shard, owner]
+            additionalProperties: false
+            properties:
+              member: {type: integer, format: int64}
+              shard: {type: integer, format: int64}
+              owner: {type: [string, 'null'], description: The address of the member's node; null while it has none.}
+              keys: {type: array, items: {$ref: '#/components/schemas/EventId'}, description: Oldest first.}
+              bytes: {type: array, items: {type: integer, format: int64}, description: The size of each key's event as JSON.}
+              newest: {$ref: '#/components/schemas/EventIdOrNull', description: Its newest event before the keys were read.}
+              tail: {$ref: '#/components/schemas/EventIdOrNull', description: The member's place behind its keys.}
+              frontier: {$ref: '#/components/schemas/EventIdOrNull', description: The member gets no more events up to here.}
+              sealed: {$ref: '#/components/schemas/EventIdOrNull', description: The frontiers of all members have passed this.}
+              expired: {$ref: '#/components/schemas/EventIdOrNull', description: Retention has removed its events up to here.}
+              unsure_through: {$ref: '#/components/schemas/EventIdOrNull', description: Events up to here may be missing among its keys.}
 
     Page:
       type: object
@@ -1635,7 +1642,8 @@ components:
         searched: {$ref: '#/components/schemas/Searched'}
         lacks_newest:
           description: Only in the first page of a descending read, if the newest events of the range can't be read now. Later pages don't repeat this.
-          const: true
+          type: boolean
+          not: {const: false}
         next:
           description: The cursor to go on from; null only if the end of the range was reached. With a filter, a page may be empty and still have one.
           type: [string, 'null']
@@ -1657,7 +1665,7 @@ components:
       additionalProperties: false
       properties:
         stream: {type: string}
-        count: {type: integer, minimum: 1}
+        count: {type: integer, format: int64, minimum: 1}
         first: {$ref: '#/components/schemas/EventId'}
         last: {$ref: '#/components/schemas/EventId'}
         cursor:
@@ -1680,11 +1688,13 @@ components:
       description: An event with its attributes, on one line.
       type: object
       additionalProperties: false
-      oneOf:
-        - required: [data]
-        - required: [text]
-        - required: [base64]
-        - required: [finish]
+      if: {type: object}
+      then:
+        oneOf:
+          - required: [data]
+          - required: [text]
+          - required: [base64]
+          - required: [finish]
       properties:
         data:
           description: Any JSON.
@@ -1696,6 +1706,7 @@ components:
         time:
           description: The time that the event claims, as RFC 3339 or Unix time.
           type: [string, integer, number, 'null']
+          format: int64
         content_type: {type: string}
         id:
           description: Imports the event under this id, which must be above the stream's last one.
@@ -1711,6 +1722,7 @@ components:
         created:
           description: Unix milliseconds.
           type: integer
+          format: int64
         finished: {$ref: '#/components/schemas/Finished'}
         adopted: {$ref: '#/components/schemas/Adopted'}
         tail: {$ref: '#/components/schemas/EventIdOrNull'}
@@ -1730,7 +1742,7 @@ components:
         live_bytes: {$ref: '#/components/schemas/Count'}
         archive_bytes: {$ref: '#/components/schemas/Count'}
         fold_lag_ms: {$ref: '#/components/schemas/Count'}
-        spread: {type: integer, description: Only there in a spread stream.}
+        spread: {type: integer, format: int64, description: Only there in a spread stream.}
         missing_members: {$ref: '#/components/schemas/MissingMembers'}
         unavailable:
           description: The reason why the other figures are missing.
@@ -1746,6 +1758,7 @@ components:
         created:
           description: Unix milliseconds.
           type: integer
+          format: int64
         settings: {$ref: '#/components/schemas/Settings'}
         seam: {$ref: '#/components/schemas/Seam'}
         finished: {$ref: '#/components/schemas/Finished'}
@@ -1781,17 +1794,19 @@ components:
           type: string
           enum: [catching_up, live, timed, away, paused]
         trouble: {type: string, description: 'The reason for the state, or the last error.'}
-        behind: {type: integer, minimum: 0, description: Entries in Redis that weren't read yet.}
+        behind: {type: integer, format: int64, minimum: 0, description: Entries in Redis that weren't read yet.}
         margin_ms:
           description: Time that the server may be away before the producers' own trimming passes it by. Missing if nobody trims.
           type: integer
+          format: int64
           minimum: 0
         trimmed_before:
           description: Entries that were trimmed before the adoption. Missing if Redis doesn't count them.
           type: integer
+          format: int64
           minimum: 0
-        lost: {type: integer, minimum: 0, description: Entries that went away before they were read. A loss of unknown size counts as one.}
-        in_redis: {type: integer, minimum: 0, description: Entries that Redis has.}
+        lost: {type: integer, format: int64, minimum: 0, description: Entries that went away before they were read. A loss of unknown size counts as one.}
+        in_redis: {type: integer, format: int64, minimum: 0, description: Entries that Redis has.}
         hold: {type: boolean}
         respect_groups: {type: string, enum: [all, none]}
         ignore_groups: {type: array, items: {type: string}}
@@ -1809,11 +1824,11 @@ components:
             additionalProperties: false
             properties:
               name: {type: string}
-              consumers: {type: integer, minimum: 0}
-              idle_ms: {type: integer, minimum: 0, description: Time since one of its consumers asked for anything.}
-              pending: {type: integer, minimum: 0, description: Entries that were delivered but not acknowledged.}
-              pending_ms: {type: integer, minimum: 0, description: Time since the oldest of these was delivered.}
-              behind: {type: integer, minimum: 0, description: Entries that weren't delivered yet. Missing if nobody knows.}
+              consumers: {type: integer, format: int64, minimum: 0}
+              idle_ms: {type: integer, format: int64, minimum: 0, description: Time since one of its consumers asked for anything.}
+              pending: {type: integer, format: int64, minimum: 0, description: Entries that were delivered but not acknowledged.}
+              pending_ms: {type: integer, format: int64, minimum: 0, description: Time since the oldest of these was delivered.}
+              behind: {type: integer, format: int64, minimum: 0, description: Entries that weren't delivered yet. Missing if nobody knows.}
 
     Settings:
       description: The settings that hold for the stream, defaults included.
@@ -1822,44 +1837,44 @@ components:
                  chunk_max_bytes, acceptance_window, late, future_tolerance, tail_capacity, stripes, roll]
       additionalProperties: false
       properties:
-        live_max_events: {type: [integer, string]}
+        live_max_events: {type: [integer, string], format: int64}
         live_max_age: {type: string}
         live_max_bytes: {type: string}
         archive_max_age: {type: string}
         archive_max_bytes: {type: string}
         chunk_duration: {type: string}
-        chunk_max_events: {type: integer}
+        chunk_max_events: {type: integer, format: int64}
         chunk_max_bytes: {type: string}
         acceptance_window: {type: string}
         late: {type: string, enum: [rescue, refuse]}
         future_tolerance: {type: string}
-        tail_capacity: {type: integer}
-        stripes: {type: integer}
+        tail_capacity: {type: integer, format: int64}
+        stripes: {type: integer, format: int64}
         roll: {type: string, enum: [daily, hourly]}
         finish_after_idle: {type: string, description: Not in a spread stream.}
         expire_after: {type: string, description: Not in a spread stream.}
-        spread: {type: integer, description: Only there in a spread stream.}
+        spread: {type: integer, format: int64, description: Only there in a spread stream.}
 
     SettingChanges:
       description: Durations such as `500ms`, `1h`, `7d`; sizes such as `64KiB`, `1GiB`; `none` for no bound.
       type: object
       additionalProperties: false
       properties:
-        live_max_events: {type: [integer, string, 'null'], description: Most events of the live log., examples: [100000, none]}
+        live_max_events: {type: [integer, string, 'null'], format: int64, description: Most events of the live log., examples: [100000, none]}
         live_max_age: {type: [string, 'null'], description: Greatest age of events in the live log., examples: [1h]}
         live_max_bytes: {type: [string, 'null'], description: Greatest size of the live log., examples: [none, 1GiB]}
         archive_max_age: {type: [string, 'null'], description: Greatest age of archived events., examples: [none, 365d]}
         archive_max_bytes: {type: [string, 'null'], description: Greatest size of the archive., examples: [none, 100GiB]}
         chunk_duration: {type: [string, 'null'], description: A chunk is sealed after this time., examples: [1s]}
-        chunk_max_events: {type: [integer, string, 'null'], description: Most events of a chunk., examples: [8192]}
+        chunk_max_events: {type: [integer, string, 'null'], format: int64, description: Most events of a chunk., examples: [8192]}
         chunk_max_bytes: {type: [string, 'null'], description: Greatest size of a chunk., examples: [256KiB]}
         acceptance_window: {type: [string, 'null'], description: Events that come so late are still sorted by the time that they claim., examples: [0s]}
         late: {type: [string, 'null'], description: What becomes of events that come later still., enum: [rescue, refuse, null]}
         future_tolerance: {type: [string, 'null'], description: How far ahead of the clock a claimed time may be., examples: [10m]}
-        tail_capacity: {type: [integer, string, 'null'], description: Newest events that are held in memory., examples: [65536]}
-        stripes: {type: [integer, string, 'null'], description: Number of keepers that share the writers. Only at creation., examples: [1]}
+        tail_capacity: {type: [integer, string, 'null'], format: int64, description: Newest events that are held in memory., examples: [65536]}
+        stripes: {type: [integer, string, 'null'], format: int64, description: Number of keepers that share the writers. Only at creation., examples: [1]}
         roll: {type: [string, 'null'], description: How often a new archive file begins. Only at creation., enum: [daily, hourly, null]}
-        spread: {type: [integer, string, 'null'], description: Number of members in different shards of a cluster. Only at creation., examples: [1]}
+        spread: {type: [integer, string, 'null'], format: int64, description: Number of members in different shards of a cluster. Only at creation., examples: [1]}
         finish_after_idle: {type: [string, 'null'], description: The server finishes the stream after so long without an append., examples: [none, 5m]}
         expire_after: {type: [string, 'null'], description: The server deletes the stream after so long without an append., examples: [none, 24h]}
         adopt:
@@ -1872,7 +1887,12 @@ components:
           examples: [{key: orders}]
         hold: {type: [boolean, string, 'null'], description: Others who trim by consumer groups wait for the archive., examples: [true]}
         respect_groups: {type: [string, 'null'], description: Consumer groups that keep a trim from going on., enum: [all, none, null]}
-        ignore_groups: {type: [array, string, 'null'], description: Consumer groups that never do., items: {type: string}, examples: [[audit]]}
+        ignore_groups:
+          description: Consumer groups that never do, as a list of names or as one text.
+          if: {type: array}
+          then: {type: array, items: {type: string}}
+          else: {type: [string, 'null']}
+          examples: [[audit]]
         ignore_idle: {type: [string, 'null'], description: Consumer groups that are idle for longer don't either., examples: [none, 7d]}
 
     Seam:
@@ -1912,7 +1932,7 @@ components:
           additionalProperties: false
           properties:
             outcome: {type: string, enum: [none, ok, failed]}
-            at: {type: [integer, 'null']}
+            at: {type: [integer, 'null'], format: int64}
             reason: {type: string}
         over_retained:
           description: Events that retention wants gone but that aren't archived yet.
@@ -1938,9 +1958,9 @@ components:
       additionalProperties: false
       properties:
         stream: {type: string}
-        from: {type: integer, description: Unix milliseconds.}
-        to: {type: integer, description: 'Unix milliseconds, exclusive.'}
-        step_ms: {type: integer, minimum: 1, description: Length of a bucket. The last one may be shorter.}
+        from: {type: integer, format: int64, description: Unix milliseconds.}
+        to: {type: integer, format: int64, description: 'Unix milliseconds, exclusive.'}
+        step_ms: {type: integer, format: int64, minimum: 1, description: Length of a bucket. The last one may be shorter.}
         exact: {type: boolean, description: Every bucket is exact.}
         complete: {type: boolean, description: Every bucket is complete.}
         buckets:
@@ -1951,7 +1971,7 @@ components:
             required: [from, events, exact, complete]
             additionalProperties: false
             properties:
-              from: {type: integer, description: Unix milliseconds.}
+              from: {type: integer, format: int64, description: Unix milliseconds.}
               events: {$ref: '#/components/schemas/Count'}
               exact: {type: boolean, description: 'The bucket is complete, and each of its events was counted.'}
               complete:
@@ -1968,9 +1988,11 @@ components:
         checked:
           description: Unix milliseconds.
           type: integer
+          format: int64
         mismatches:
           description: Must be 0. Those of the groups are included.
           type: integer
+          format: int64
         groups:
           description: Missing if the stream has none, and for a single member.
           type: array
@@ -1981,6 +2003,7 @@ components:
         archive_missing:
           description: Archived events that are gone with whole files.
           type: integer
+          format: int64
         stripes:
           type: array
           items:
@@ -1995,7 +2018,7 @@ components:
               lost: {$ref: '#/components/schemas/Count'}
               void: {$ref: '#/components/schemas/Count'}
               pending: {$ref: '#/components/schemas/Count'}
-              mismatches: {type: integer}
+              mismatches: {type: integer, format: int64}
 
     ConsumerName:
       description: 1 to 200 bytes of UTF-8 without control characters, except `.` and `..`.
@@ -2019,10 +2042,12 @@ components:
         max_deliveries:
           description: An event that was given so often is dead instead of due; 1 to 1,000,000, or `none`.
           type: [integer, string]
+          format: int64
           examples: [10, none]
         max_pending:
           description: No new events are given while so many are pending; 1 to 100,000.
           type: integer
+          format: int64
           examples: [1000]
         ordered:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
@@ -2037,6 +2062,7 @@ components:
           examples: ['@.a == 1']
         on_gap:
           description: With `stop`, takes get 410 at a gap until the group is moved.
+          type: string
           enum: [continue, stop]
 
     GroupChanges:
@@ -2055,10 +2081,12 @@ components:
         max_deliveries:
           description: An event that was given so often is dead instead of due; 1 to 1,000,000, or `none`.
           type: [integer, string, 'null']
+          format: int64
           examples: [10, none]
         max_pending:
           description: No new events are given while so many are pending; 1 to 100,000.
           type: [integer, 'null']
+          format: int64
           examples: [1000]
         ordered:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
@@ -2067,12 +2095,14 @@ components:
         order_key:
           description: The path of a key, as in filters, whose events are delivered in turn. Fixed at creation. Not with `ordered`.
           type: [string, 'null']
+          examples: ['@.account']
         filter:
           description: Only events whose payload matches.
           type: [string, 'null']
           examples: ['@.a == 1']
         on_gap:
           description: With `stop`, takes get 410 at a gap until the group is moved.
+          type: [string, 'null']
           enum: [continue, stop, null]
 
     Group:
@@ -2092,9 +2122,11 @@ components:
         behind:
           description: Number of events above the position; null with several stripes or members, or while the stream can't be read.
           type: [integer, 'null']
+          format: int64
         behind_ms:
           description: Age of the oldest event above the position; 0 if there is none, and null if that isn't known.
           type: [integer, 'null']
+          format: int64
         oldest_pending_ms:
           description: Age of the oldest pending event; 0 if there is none, and null if that isn't known.
           type: [integer, 'null']
@@ -2106,6 +2138,7 @@ components:
         passed:
           description: All events that the position has passed. Events that a move skips aren't counted, and those that it repeats count again.
           type: integer
+          format: int64
         acknowledged: {$ref: '#/components/schemas/Count'}
         pending: {$ref: '#/components/schemas/Count'}
         dead: {$ref: '#/components/schemas/Count'}
@@ -2113,6 +2146,7 @@ components:
         missed:
           description: Events that were gone. A gap of unknown size counts as one.
           type: integer
+          format: int64
         trouble:
           description: The reason why takes give nothing new. Missing if nothing is wrong.
           type: string
@@ -2127,7 +2161,7 @@ components:
             properties:
               name: {type: string}
               pending: {$ref: '#/components/schemas/Count'}
-              idle_ms: {type: integer, description: Time since its last call.}
+              idle_ms: {type: integer, format: int64, description: Time since its last call.}
 
     Groups:
       type: object
@@ -2148,6 +2182,7 @@ components:
         passed:
           description: All events that the position has passed. Events that a move skips aren't counted, and those that it repeats count again.
           type: integer
+          format: int64
         acknowledged: {$ref: '#/components/schemas/Count'}
         pending: {$ref: '#/components/schemas/Count'}
         dead: {$ref: '#/components/schemas/Count'}
@@ -2155,7 +2190,8 @@ components:
         missed:
           description: Events that were gone. A gap of unknown size counts as one.
           type: integer
-        mismatches: {type: integer}
+          format: int64
+        mismatches: {type: integer, format: int64}
 
     Take:
       type: object
@@ -2163,8 +2199,8 @@ components:
       additionalProperties: false
       properties:
         consumer: {$ref: '#/components/schemas/ConsumerName'}
-        max: {type: integer, minimum: 1, maximum: 10000, default: 1}
-        wait: {type: string, default: 0s, description: 'Longest wait for the first event, at most 30s.'}
+        max: {type: integer, minimum: 1, maximum: 10000, x-default: 1, description: 'Most events, 1 by default.'}
+        wait: {type: string, x-default: 0s, description: 'Longest wait for the first event, from 0s (default) to 30s.'}
         ack: {$ref: '#/components/schemas/EventIds'}
 
     Taken:
@@ -2181,10 +2217,12 @@ components:
           items: {$ref: '#/components/schemas/Gap'}
         more:
           description: A filter hasn't reached the stream's end yet, so the next take may find events at once.
-          const: true
+          type: boolean
+          not: {const: false}
         finished:
           description: The stream is finished, and the group has nothing left to give and nothing pending. Such a take doesn't wait.
-          const: true
+          type: boolean
+          not: {const: false}
 
     Ack:
       type: object
@@ -2254,6 +2292,7 @@ components:
         count:
           description: Number of events that the verb has applied to.
           type: integer
+          format: int64
         dead:
           description: Number of events that a release has made dead letters. Missing if none.
           type: integer
@@ -2279,9 +2318,9 @@ components:
               state: {type: string, enum: [held, delayed, due, dead, waiting]}
               consumer: {type: string, description: The one that has got the event last.}
               deliveries: {$ref: '#/components/schemas/Count'}
-              given: {type: integer, description: 'Time of that delivery, Unix milliseconds.'}
-              idle_ms: {type: integer}
-              due_in_ms: {type: [integer, 'null'], description: Null if the event doesn't become due by itself.}
+              given: {type: integer, format: int64, description: 'Time of that delivery, Unix milliseconds.'}
+              idle_ms: {type: integer, format: int64}
+              due_in_ms: {type: [integer, 'null'], format: int64, description: Null if the event doesn't become due by itself.}
               reason: {type: string, description: 'Only for a dead letter: the consumer''s words, `rejected` or `max_deliveries`.'}
               last_failure: {type: string, description: The last `reason` of a release. Missing if there was none.}
         next: {$ref: '#/components/schemas/EventIdOrNull'}
@@ -2292,7 +2331,7 @@ components:
           required: [type, files, bytes, bytes_total, events, compared]
           additionalProperties: false
           properties:
-            type: {const: progress}
+            type: {type: string, const: progress}
             files: {$ref: '#/components/schemas/Count'}
             bytes: {$ref: '#/components/schemas/Count'}
             bytes_total: {$ref: '#/components/schemas/Count'}
@@ -2302,19 +2341,19 @@ components:
           required: [type, kind, damage, file, excerpt, event, detail]
           additionalProperties: false
           properties:
-            type: {const: finding}
+            type: {type: string, const: finding}
             kind: {type: string}
             damage: {type: boolean}
-            member: {type: integer, description: Only there in the check of a whole spread stream.}
+            member: {type: integer, format: int64, description: Only there in the check of a whole spread stream.}
             file: {type: [string, 'null']}
-            excerpt: {type: [integer, 'null']}
+            excerpt: {type: [integer, 'null'], format: int64}
             event: {type: [string, 'null']}
             detail: {type: string}
         - type: object
           required: [type, good, findings, files, bytes, bytes_total, events, compared, first, last]
           additionalProperties: false
           properties:
-            type: {const: end}
+            type: {type: string, const: end}
             good: {type: boolean}
             findings: {$ref: '#/components/schemas/Count'}
             files: {$ref: '#/components/schemas/Count'}
@@ -2345,6 +2384,7 @@ components:
               since:
                 description: Unix milliseconds.
                 type: integer
+                format: int64
     HealthStatus:
       type: string
       enum: [ok, warning, failing]
@@ -2356,7 +2396,7 @@ components:
       properties:
         type: {type: string, pattern: '^urn:tidemark:problem:[a-z_]+$'}
         title: {type: string}
-        status: {type: integer}
+        status: {type: integer, format: int64}
         detail:
           description: What is wrong, and what is allowed.
           type: string
@@ -2373,22 +2413,25 @@ components:
         line:
           description: The line of the body that is wrong, from 1.
           type: integer
-        column: {type: integer}
+          format: int64
+        column: {type: integer, format: int64}
         position:
           description: The character of a filter that is wrong, from 1.
           type: integer
+          format: int64
         hint:
           description: The way out, if the body seems to have another format. `detail` ends with the same words.
           type: string
         lines:
           type: array
-          items: {type: integer}
+          items: {type: integer, format: int64}
         limit:
           description: Name of the limit that was reached.
           type: string
         max:
           description: Value of that limit.
           type: integer
+          format: int64
         earliest:
           description: The oldest event that is left.
           type: string
@@ -2402,3 +2445,4 @@ components:
         expected_seq:
           description: The sequence number that the producer's next request must have.
           type: integer
+          format: int64

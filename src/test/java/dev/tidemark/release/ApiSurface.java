@@ -71,9 +71,11 @@ final class ApiSurface {
     }
 
     private void content(String name, Map<String, Object> holder, boolean isAnswer) {
-        map(holder.get("content"))
-                .forEach((type, media) ->
-                        schema(name + " " + type + " ", map(media).get("schema"), isAnswer));
+        for (String key : List.of("content", "x-streamed-content")) {
+            map(holder.get(key))
+                    .forEach((type, media) ->
+                            schema(name + " " + type + " ", map(media).get("schema"), isAnswer));
+        }
     }
 
     /** @param isAnswer true if a required field is a promise, and no demand */
@@ -83,8 +85,15 @@ final class ApiSurface {
         (type instanceof String one ? List.of(one) : list(type)).forEach(each -> lines.add(name + ": " + each));
         lines.add(name.strip());
         list(schema.get("enum")).forEach(value -> lines.add(name + " = " + value));
-        if (schema.containsKey("default")) {
-            lines.add(name + " default " + schema.get("default"));
+        for (String key : List.of("default", "x-default")) {
+            if (schema.containsKey(key)) {
+                lines.add(name + " default " + schema.get(key));
+            }
+        }
+        for (String branch : List.of("then", "else")) {
+            if (schema.containsKey(branch)) {
+                schema(name, schema.get(branch), isAnswer);
+            }
         }
         if (isAnswer) {
             list(schema.get("required")).forEach(field -> lines.add(name + "." + field + " always"));

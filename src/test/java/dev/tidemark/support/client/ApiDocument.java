@@ -126,9 +126,10 @@ public final class ApiDocument {
             require(answer.body().length == 0, "no content is documented", what);
             return;
         }
-        JsonObject media = content.getJsonObject(type, content.getJsonObject("*/*"));
+        JsonObject streamed = response.getJsonObject("x-streamed-content", new JsonObject());
+        JsonObject media = content.getJsonObject(type, streamed.getJsonObject(type, content.getJsonObject("*/*")));
         require(media != null, "this type isn't documented", what);
-        if (!head && answer.body().length <= BODY_BYTES_MAX) {
+        if (!head && !media.getJsonObject("schema").isEmpty() && answer.body().length <= BODY_BYTES_MAX) {
             checkBody(operation.id() + status + type, media.getValue("schema"), type, answer.body(), what);
         }
     }
