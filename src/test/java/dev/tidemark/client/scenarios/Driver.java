@@ -1,0 +1,120 @@
+package dev.tidemark.client.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.support.LineProgram;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+
+/**
+ * A program that calls one client's public API, and knows no scenario. It reads one JSON command a line, prints events and gaps as JSON
+ * lines, and ends each command with a line that has {@code done} or {@code error}.
+ *
+ * <pre>
+ * op       fields besides url, stream and token_file
+ * append   events, expire_after, if_match, strict, gate, gate_at   one call an event, without awaiting each
+ * tail     n
+ * read     after
+ * follow   after, gate, brief                                      brief: prints only ids
+ * consume  group, max, gate, stop                                  stop: closes during the first handler
+ * list     prefix
+ * finish, delete
+ * </pre>
+ *
+ * A gate is a path. A handler, or the writer before event {@code gate_at}, prints its line and waits until that file exists.
+ */
+final class Driver implements AutoCloseable {
+    final String name;
+    final FaultyProxy proxy;
+
+    private final LineProgram program;
+    private final Path tokenFile;
+    private int linesBefore;
+
+    Driver(String name, List<String> command, Supplier<String> serverUrl, Path tokenFile) throws IOException {
+        this.name = name;
+        this.tokenFile = tokenFile;
+        proxy = new FaultyProxy(serverUrl);
+        program = new LineProgram(command.toArray(String[]::new));
+    }
+
+    /** The command of each driver. It throws if a program is missing. */
+    static Map<String, Supplier<List<String>>> all() {
+        Map<String, Supplier<List<String>>> all = new LinkedHashMap<>();
+        return all;
+    }
+
+    /** Begins a command. The fields are names and values in turn. */
+    void begin(String op, String stream, Object... fields) throws IOException {
+        JsonObject command = JsonObject.of("op", op, "stream", stream)
+                .put("url", "http://127.0.0.1:" + proxy.port())
+                .put("token_file", tokenFile.toString());
+        for (int i = 0; i < fields.length; i += 2) {
+            command.put((String) fields[i], fields[i + 1] instanceof Path path ? path.toString() : fields[i + 1]);
+        }
+        linesBefore = program.lines().size();
+        program.say(command.encode()
+                .chars()
+                .mapToObj(unit -> unit < 128 ? Character.toString(unit) : "\\u%04x".formatted(unit))
+                .collect(Collectors.joining()));
+    }
+
+    /** Runs a command that must succeed, and returns its events and gaps. */
+    List<JsonObject> run(String op, String stream, Object... fields) throws IOException {
+        begin(op, stream, fields);
+        return output();
+    }
+
+    void awaitFirstLine() {
+        await(line -> true);
+    }
+
+    /** Waits for the last line of the command. */
+    JsonObject end() {
+        return await(line -> line.containsKey("done") || line.containsKey("error"));
+    }
+
+    /** Waits for the command's success, and returns its events and gaps. */
+    List<JsonObject> output() {
+        JsonObject end = end();
+        assertTrue(end.containsKey("done"), end::encode);
+        return printed().stream()
+                .filter(line -> line.containsKey("id") || line.containsKey("gap"))
+                .toList();
+    }
+
+    private JsonObject await(Predicate<JsonObject> wanted) {
+        Awaitility.await()
+                .dontCatchUncaughtExceptions()
+                .pollInterval(Duration.ofMillis(30))
+                .atMost(Duration.ofSeconds(90))
+                .untilAsserted(() -> assertTrue(printed().stream().anyMatch(wanted), () -> "printed " + lines()));
+        return printed().stream().filter(wanted).findFirst().orElseThrow();
+    }
+
+    private List<String> lines() {
+        return program.lines().stream().skip(linesBefore).toList();
+    }
+
+    private List<JsonObject> printed() {
+        return lines().stream()
+                .filter(line -> line.startsWith("{"))
+                .map(JsonObject::new)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        program.close();
+        proxy.close();
+    }
+}

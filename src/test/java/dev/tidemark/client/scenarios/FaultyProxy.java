@@ -1,0 +1,63 @@
+package dev.tidemark.client.scenarios;
+
+import dev.tidemark.support.proxy.TcpProxy;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/** Gives a client one address across restarts. Fault model: one chosen response is swallowed, and its connection closed. */
+final class FaultyProxy extends TcpProxy {
+    private record Loss(String text, Runnable meanwhile) {}
+
+    private final Supplier<String> serverUrl;
+    private final AtomicReference<Loss> planned = new AtomicReference<>();
+    private final AtomicLong responseBytes = new AtomicLong();
+
+    FaultyProxy(Supplier<String> serverUrl) throws IOException {
+        this.serverUrl = serverUrl;
+        start();
+    }
+
+    /** Loses the next response that contains the text. Its client waits until {@code meanwhile} has run. */
+    void lose(String text, Runnable meanwhile) {
+        planned.set(new Loss(text, meanwhile));
+    }
+
+    boolean hasLost() {
+        return planned.get() == null;
+    }
+
+    long responseBytes() {
+        return responseBytes.get();
+    }
+
+    @Override
+    protected int target() {
+        return URI.create(serverUrl.get()).getPort();
+    }
+
+    @Override
+    protected void serve(Socket client, Socket server) throws IOException {
+        run(() -> {
+            try (server) {
+                client.getInputStream().transferTo(server.getOutputStream());
+            }
+        });
+        byte[] buffer = new byte[64 << 10];
+        for (int length; (length = server.getInputStream().read(buffer)) >= 0; ) {
+            Loss loss = planned.get();
+            if (loss != null
+                    && new String(buffer, 0, length, StandardCharsets.ISO_8859_1).contains(loss.text())
+                    && planned.compareAndSet(loss, null)) {
+                loss.meanwhile().run();
+                return;
+            }
+            client.getOutputStream().write(buffer, 0, length);
+            responseBytes.addAndGet(length);
+        }
+    }
+}
