@@ -1889,9 +1889,9 @@ components:
         respect_groups: {type: [string, 'null'], description: Consumer groups that keep a trim from going on., enum: [all, none, null]}
         ignore_groups:
           description: Consumer groups that never do, as a list of names or as one text.
-          if: {type: array}
-          then: {type: array, items: {type: string}}
-          else: {type: [string, 'null']}
+          type: [array, 'null']
+          x-other-types: [string]
+          items: {type: string}
           examples: [[audit]]
         ignore_idle: {type: [string, 'null'], description: Consumer groups that are idle for longer don't either., examples: [none, 7d]}
 

@@ -73,8 +73,10 @@ class ApiDocumentRulesTest {
     @Test
     void anArrayHasNoSecondType() {
         assertNone(
-                "use 'if', 'then' and 'else'",
-                (path, node) -> allows(node, "array") && node.get("type") instanceof List);
+                "name it under 'x-other-types'",
+                (path, node) -> allows(node, "array")
+                        && node.get("type") instanceof List<?> types
+                        && !types.equals(List.of("array", "null")));
     }
 
     @Test

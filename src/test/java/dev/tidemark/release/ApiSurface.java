@@ -83,6 +83,7 @@ final class ApiSurface {
         Map<String, Object> schema = map(node);
         Object type = schema.get("type");
         (type instanceof String one ? List.of(one) : list(type)).forEach(each -> lines.add(name + ": " + each));
+        list(schema.get("x-other-types")).forEach(each -> lines.add(name + ": " + each));
         lines.add(name.strip());
         list(schema.get("enum")).forEach(value -> lines.add(name + " = " + value));
         for (String key : List.of("default", "x-default")) {
