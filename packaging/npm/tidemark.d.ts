@@ -34,29 +34,40 @@ export interface Gap {
 
 /** The server's reason for a refusal, or an error of the network, which has none of these fields. */
 export interface Problem {
+  /** The kind, such as `urn:tidemark:problem:unauthorized`. */
+  problem?: string;
+  /** The same, except that it is `error` if the problem came as a message of a subscription. */
   type?: string;
   title?: string;
   status?: number;
   detail?: string;
   retryable?: boolean;
   message?: string;
-  /** After an append: `unknown` if the events may have been stored. */
-  stored?: 'no' | 'unknown';
+  /** After an append: `unknown` if the events may have been stored. `yes` only with `sameStream`, if they are in a new stream. */
+  stored?: 'no' | 'unknown' | 'yes';
+  /** After a failed condition: the stream's end. */
+  cursor?: string;
+  /** From `read` without `onGap`: the missing events. */
+  gap?: Omit<Gap, 'earliest'>;
   /** With `awaitHandler`: the failure of the handler. */
   cause?: unknown;
 }
 
+/** A function's token is kept until the server answers 401. Then the function is called again, and has 10 seconds. */
+export type Token = string | (() => string | Promise<string>);
+
+/** In all options, null counts as absent. */
 export interface ServerOptions {
   /** Address of the server. By default the one that the script came from. */
   url?: string;
-  token?: string;
+  token?: Token | null;
 }
 
 export interface ReadOptions extends ServerOptions {
   /** `sealed` leaves out events whose place isn't final yet. */
   view?: 'live' | 'sealed';
   /** Only events whose payload matches, such as `@.level == "error" && @.ms > 500`. A tail then counts matches. */
-  filter?: string;
+  filter?: string | null;
 }
 
 export interface TailOptions extends ReadOptions {
@@ -64,6 +75,46 @@ export interface TailOptions extends ReadOptions {
   before?: string;
   /** Stops the request, and with it the server's search. */
   signal?: AbortSignal;
+}
+
+export interface PagingOptions extends ServerOptions {
+  /** A page isn't tried again after this time. 30,000 by default. */
+  deadlineMs?: number;
+  signal?: AbortSignal;
+}
+
+export interface RangeOptions extends ReadOptions, PagingOptions {
+  /** A cursor or an id, exclusive. By default, the range is the whole stream. */
+  after?: string | null;
+  before?: string | null;
+  /** A time, such as RFC 3339 or Unix milliseconds. `to` is exclusive. */
+  from?: Date | string | number | null;
+  to?: Date | string | number | null;
+  order?: 'asc' | 'desc';
+  /** Most events in all. */
+  limit?: number;
+  /** Told when events are missing. Without it, the read throws a problem of the kind `gap` there. */
+  onGap?: (gap: Omit<Gap, 'earliest'>) => unknown;
+}
+
+export interface ListOptions extends PagingOptions {
+  /** Only streams whose names begin with this. */
+  prefix?: string | null;
+}
+
+export interface StreamInfo {
+  stream: string;
+  /** A new stream of the same name has another one. */
+  generation: string;
+  /** Unix milliseconds. */
+  created: number;
+  finished?: true;
+  /** The id of the newest event. */
+  tail?: string | null;
+  /** Events that were ever appended. */
+  appended?: number;
+  /** The reason why `tail` and `appended` are missing. */
+  unavailable?: string;
 }
 
 /** How the search for the newest matches has ended. */
@@ -90,7 +141,7 @@ export interface Tail<T = any> extends Partial<Search> {
 
 export interface FollowOptions extends ReadOptions {
   /** Begin after this cursor or event id. `latest` is the default. */
-  after?: 'earliest' | 'latest' | (string & {});
+  after?: 'earliest' | 'latest' | (string & {}) | null;
   /** Begin with the newest so many events instead. */
   tail?: number;
   /**
@@ -100,6 +151,8 @@ export interface FollowOptions extends ReadOptions {
   awaitHandler?: boolean;
   /** Wait for a stream that doesn't exist, and then begin with its first event. */
   wait?: boolean;
+  /** Wait as with `wait`, but end with status 404 after this time. A stream that has expired, or that the token may not read, never comes. */
+  waitMs?: number;
   /** Told in place of `onEvent` that the stream is finished, behind all its events. `onState` then gets `ended`, with a problem of the type `finished`. */
   onFinish?: (reason: string) => unknown;
   /** By default a WebSocket, or Server-Sent Events where WebSockets are blocked. */
@@ -115,14 +168,24 @@ export interface FollowOptions extends ReadOptions {
 export interface AppendOptions extends ServerOptions {
   /** No further try begins after this time. 30,000 by default, and 0 for a single try. */
   deadlineMs?: number;
-  /** Lets the request outlive its page, as a beacon does. Browsers allow 64 kB. */
+  /** Lets the request outlive its page, as a beacon does. It leaves at once, so it may overtake earlier calls. Browsers allow 64 kB. */
   keepalive?: boolean;
   /** Finishes the stream behind the events, with this reason of up to 200 bytes. */
-  finish?: string;
+  finish?: string | false | null;
   /** If this call creates the stream: the server finishes it after so long without an append, such as `5m`. */
-  finishAfterIdle?: string;
+  finishAfterIdle?: string | null;
   /** If this call creates the stream: the server deletes it after so long without an append, such as `24h`. */
-  expireAfter?: string;
+  expireAfter?: string | null;
+  /** Stores each value's bytes with this type, instead of its JSON. A value is a string, an `ArrayBuffer`, a view of one, or for `append` a `Blob`. */
+  contentType?: string | null;
+  /** Appends only if this cursor or id is that of the stream's last event. Otherwise rejects with status 412. */
+  ifMatch?: string | null;
+  /** Appends only if the stream has no events. Otherwise rejects with status 412. */
+  ifEmpty?: boolean;
+  /** Rejects with `generation_changed` if the stream has expired or was deleted since this program's last append. By default, a warning. */
+  sameStream?: boolean;
+  /** Rejects with `queue_full` if the unanswered appends to all streams would hold more. 512 MiB by default; a call counts its length and 512. */
+  maxQueuedBytes?: number;
 }
 
 export interface Appended {
@@ -132,6 +195,8 @@ export interface Appended {
   cursor: string;
   /** An earlier try had stored the events. */
   duplicate: boolean;
+  /** A sentence for people, if the call probably didn't do what was meant. */
+  hint?: string;
   /** The last of the events is the stream's finish. */
   finished?: true;
 }
@@ -154,6 +219,8 @@ export interface GroupSettings {
   max_deliveries: number | 'none';
   max_pending: number;
   ordered: boolean;
+  /** A path such as `@.account`. Events with the same value there are handled in turn. Fixed at creation. */
+  order_key?: string;
   filter: string | null;
   on_gap: 'continue' | 'stop';
 }
@@ -169,6 +236,9 @@ export interface GroupInfo {
   position: string | null;
   behind: number | null;
   behind_ms: number | null;
+  oldest_pending_ms?: number | null;
+  /** With `order_key`: pending events that wait for their key. */
+  waiting?: number;
   acknowledged: number;
   pending: number;
   dead: number;
@@ -183,15 +253,28 @@ export interface Settled {
   count: number;
   /** The ids that the verb hasn't applied to. */
   ignored: string[];
+  /** The number of dead letters that a release has made. */
+  dead?: number;
+}
+
+export interface ReleaseOptions {
+  /** The failure, which the events keep as `last_failure`. At most 200 bytes. */
+  reason?: string;
+  /** No handler has got the events. They are due at once, and the delivery doesn't count. */
+  untried?: boolean;
+  /** All other events that the consumer holds go back untried. */
+  restUntried?: boolean;
 }
 
 export interface PendingEvent {
   id: string;
-  state: 'held' | 'delayed' | 'due' | 'dead';
+  state: 'held' | 'delayed' | 'due' | 'dead' | 'waiting';
   consumer: string;
   deliveries: number;
   idle_ms: number;
   reason?: string;
+  /** The message of the handler's last error. */
+  last_failure?: string;
 }
 
 /** The verbs of a consumer group. Each makes one try, and rejects with a {@link Problem}. */
@@ -207,7 +290,9 @@ export interface Group<T = any> {
   ): Promise<{ events: Delivery<T>[]; gaps: Omit<Gap, 'earliest'>[]; more?: true; finished?: true }>;
   ack(ids: string[]): Promise<Settled>;
   /** `delay` is a text such as `10s`. By default it grows with each delivery. */
-  release(consumer: string, ids: string[], delay?: string): Promise<Settled>;
+  release(consumer: string, ids: string[], delay?: string, options?: ReleaseOptions): Promise<Settled>;
+  /** Ends the consumer's waiting takes, and gives its events back untried. `forget` also removes its name from the group. */
+  leave(consumer: string, options?: { forget?: boolean; signal?: AbortSignal }): Promise<Settled>;
   extend(consumer: string, ids: string[]): Promise<Settled>;
   reject(consumer: string, ids: string[], reason?: string): Promise<Settled>;
   /** Makes these dead letters due again, or all. */
@@ -221,6 +306,8 @@ export interface ConsumeOptions<T = any> extends ServerOptions {
   /** Most events that are taken at once. 1 by default. */
   max?: number;
   settings?: GroupChanges;
+  /** A handler that takes longer has failed, and the worker goes on. The handler gets a signal as its second argument, and must stop by itself. */
+  handlerTimeoutMs?: number;
   /** Told when the handler throws. By default, a warning in the console. */
   onFailed?: (event: Delivery<T>, failure: unknown) => void;
   /** Told when the group passes missing events. By default, a warning in the console. */
@@ -235,7 +322,7 @@ export interface Worker {
   /** Settles when the worker has ended. Rejects with a {@link Problem} unless it was closed, or its stream is finished. */
   readonly done: Promise<void>;
   readonly consumer: string;
-  /** Lets the handler finish, acknowledges what is done, and gives the other events back. Don't await this within the handler. */
+  /** Lets the handler finish, acknowledges what is done, and gives the other events back uncounted. Don't await this within the handler. */
   close(): Promise<void>;
 }
 
@@ -243,7 +330,12 @@ export interface Worker {
 export class Rejection extends Error {}
 
 /** Works as one consumer of a group, which is created if need be. Returning acknowledges an event; throwing releases it. */
-export function consume<T = any>(stream: string, group: string, onEvent: (event: Delivery<T>) => unknown, options?: ConsumeOptions<T>): Worker;
+export function consume<T = any>(
+  stream: string,
+  group: string,
+  onEvent: (event: Delivery<T>, signal?: AbortSignal) => unknown,
+  options?: ConsumeOptions<T>,
+): Worker;
 
 /** The verbs of a group, which may not exist yet. */
 export function group<T = any>(stream: string, name: string, options?: ServerOptions): Group<T>;
@@ -251,14 +343,29 @@ export function group<T = any>(stream: string, name: string, options?: ServerOpt
 /** Calls `onEvent` for each event of a stream, in order, each one once, over any break of the connection. */
 export function follow<T = any>(stream: string, onEvent: (event: TidemarkEvent<T>) => void, options?: FollowOptions): Subscription;
 
-/** Appends one event, which may be any JSON value. Tries again, and stores it once. Rejects with a {@link Problem} that has `stored`. */
+/**
+ * Appends one event, which may be any JSON value. Tries again, and stores it once. Rejects with a {@link Problem} that has `stored`.
+ * The calls for one stream and `url` are stored in their order, awaited or not.
+ */
 export function append(stream: string, value: unknown, options?: AppendOptions): Promise<Appended>;
 
 /** Appends 1 to 10,000 events next to each other, all or none. Tries again and fails as {@link append} does. */
 export function appendAll(stream: string, values: Iterable<unknown>, options?: AppendOptions): Promise<Appended>;
 
 /** Finishes a stream for good. The reason is `done` by default. Tries again and fails as {@link append} does. */
-export function finish(stream: string, reason?: string, options?: AppendOptions): Promise<Appended>;
+export function finish(stream: string, reason?: string | null, options?: AppendOptions): Promise<Appended>;
 
 /** Gets the newest events, oldest first. */
 export function tail<T = any>(stream: string, n?: number, options?: TailOptions): Promise<Tail<T>>;
+
+/** Reads a range page by page, as fast as the caller iterates. The stream's finish is left out. */
+export function read<T = any>(stream: string, options?: RangeOptions): AsyncGenerator<TidemarkEvent<T>, void, undefined>;
+
+/** Lists the streams that the token may read, by name. Throws if a part of a cluster stays unreachable. */
+export function listStreams(options?: ListOptions): AsyncGenerator<StreamInfo, void, undefined>;
+
+/** Deletes a stream, after this program's earlier appends to it. Makes one try, and rejects with status 404 if there is no such stream. */
+export function deleteStream(stream: string, options?: ServerOptions): Promise<void>;
+
+/** The bytes of an event's payload, whatever its type. */
+export function bytesOf(event: Partial<TidemarkEvent>): Uint8Array;

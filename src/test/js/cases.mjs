@@ -418,3 +418,234 @@ export async function workersEndWithTheirStream({ appendAll, consume, finish, gr
   same([seen.slice(0, 6).sort(), seen.slice(6)], [numbers(6), ['finish', 'finish']]);
   same((await group(stream, 'g', direct).show()).acknowledged, 6);
 }
+
+// ---- writers, ranges and tokens
+
+async function all(iterable) {
+  const items = [];
+  for await (const item of iterable) items.push(item);
+  return items;
+}
+
+const dataOf = async events => (await all(events)).map(event => event.data);
+const kindOf = failure => failure.problem?.split(':').at(-1);
+const onStream = (method, { url }, stream, settings) =>
+  fetch(`${url}/v1/streams/${stream}`, { method, headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(settings) });
+
+/** Runs `work` while a method is replaced. The replacement gets the original first. */
+async function replacing(owner, name, replacement, work) {
+  const original = owner[name];
+  owner[name] = (...what) => replacement(original.bind(owner), ...what);
+  try {
+    return await work();
+  } finally {
+    owner[name] = original;
+  }
+}
+
+async function warningsOf(work) {
+  const warnings = [];
+  await replacing(console, 'warn', (_, warning) => warnings.push(warning), work);
+  return warnings;
+}
+
+export async function unawaitedAppendsKeepTheirOrderAndTheirOwnCursors({ append, appendAll, finish, read, tail }, stream, { direct, lossy }) {
+  for (const [kind, settings] of Object.entries({ plain: {}, striped: { stripes: 4 }, windowed: { acceptance_window: '1m' } })) {
+    await onStream('PUT', direct, stream + kind, settings);
+    const calls = numbers(1_100).map(n => append(stream + kind, n, lossy));
+    calls.push(appendAll(stream + kind, [1_100, 1_101], lossy));
+    const finishing = kind === 'plain' && finish(stream + kind, 'done', lossy);
+    const answers = await Promise.all(calls);
+    await finishing;
+    const events = (await tail(stream + kind, 2_000, direct)).events.filter(event => !event.finish);
+    same(events.map(event => event.data), numbers(1_102));
+    same(answers.map(answer => answer.first), events.slice(0, -1).map(event => event.id));
+    same([answers[5].count, answers[1_100].count, answers[1_100].last], [1, 2, events[1_101].id]);
+    same(await dataOf(read(stream + kind, { ...direct, after: answers[5].cursor })), numbers(1_102).slice(6));
+  }
+}
+
+export async function aBadCallFailsAlone({ append, tail }, stream, { direct }) {
+  const tooDeep = JSON.parse('['.repeat(600) + ']'.repeat(600));
+  const outcomes = await Promise.allSettled([0, 1, tooDeep, 2, undefined, 3].map(value => append(stream, value, direct)));
+  same(outcomes.map(outcome => outcome.reason?.stored ?? 'ok'), ['ok', 'ok', 'no', 'ok', 'no', 'ok']);
+  same(await dataOf((await tail(stream, 9, direct)).events), numbers(4));
+}
+
+export async function theQueueHasLimitsOfSizeAndTimeAndKeepaliveSkipsIt({ append, tail }, stream, { direct }) {
+  const unreachable = (fetch, address, request) => (request.keepalive ? fetch(address, request) : Promise.reject(new TypeError('no route')));
+  const small = { ...direct, maxQueuedBytes: 10_000 };
+  const calls = [];
+  await replacing(globalThis, 'fetch', unreachable, async () => {
+    calls.push(append(stream, 1, small), append(stream, 2, small));
+    const full = await failureOf(append(stream, 'x'.repeat(10_000), small));
+    same([kindOf(full), full.stored], ['queue_full', 'no']);
+    same((await failureOf(append(stream, 'hasty', { ...direct, deadlineMs: 1 }))).stored, 'no');
+    await append(stream, 0, { ...direct, keepalive: true });
+  });
+  await Promise.all(calls);
+  same(await dataOf((await tail(stream, 9, direct)).events), numbers(3));
+  await append(stream, 'x'.repeat(10_000), small);
+}
+
+export async function nullCountsAsAbsent({ append, appendAll, consume, finish, follow, tail }, stream, { direct }) {
+  await append(stream, 0, { ...direct, finish: null, expireAfter: null, deadlineMs: null, ifMatch: null, token: null });
+  await appendAll(stream, [1], { ...direct, finish: false, contentType: null });
+  same((await finish(stream, null, direct)).finished, true);
+  same((await tail(stream, null, { ...direct, filter: null, view: null })).events.length, 3);
+  const got = [];
+  await watch(follow, stream, event => got.push(event.data), { ...direct, tail: 9, after: null, filter: null }).reaches('ended');
+  await consume(stream, 'g', event => got.push(event.data), { ...direct, max: null, consumer: null, settings: null }).done;
+  same(got, [0, 1, 0, 1]);
+}
+
+export async function bytesNeedATypeAndJoinAgain({ append, appendAll, bytesOf, read, tail }, stream, { direct }) {
+  const bytes = new TextEncoder().encode('潮汐 🌊 ok');
+  const warnings = await warningsOf(() => appendAll(`${stream}-json`, [bytes.slice(-1), { a: { b: new Error('x') } }, new Date(0), {}], direct));
+  same(warnings.map(warning => warning.split(' ')[2]), ['Uint8Array', 'Error']);
+  same((await tail(`${stream}-json`, 9, direct)).events[0].raw, '{"0":107}');
+
+  const text = { ...direct, contentType: 'text/plain' };
+  const calls = [append(stream, new Blob([bytes.subarray(0, 4)]), text), append(stream, bytes.subarray(4, 9), text),
+    appendAll(stream, [bytes.slice(9).buffer, '!'], text)];
+  bytes.fill(0);
+  await Promise.all(calls);
+  const decoder = new TextDecoder();
+  same((await all(read(stream, direct))).map(event => decoder.decode(bytesOf(event), { stream: true })).join(''), '潮汐 🌊 ok!');
+  same((await failureOf(append(stream, {}, text))).stored, 'no');
+}
+
+export async function conditionsHoldOverLostAnswers({ append, tail }, stream, { direct, lossy }) {
+  const first = await append(stream, 0, { ...lossy, ifEmpty: true });
+  let { cursor } = first;
+  for (const n of [1, 2, 3, 4]) ({ cursor } = await append(stream, n, { ...lossy, ifMatch: cursor }));
+  for (const condition of [{ ifMatch: first.last }, { ifEmpty: true }]) {
+    const failure = await failureOf(append(stream, 'late', { ...direct, ...condition }));
+    same([kindOf(failure), failure.stored, failure.cursor], ['precondition_failed', 'no', cursor]);
+  }
+  same(await dataOf((await tail(stream, 9, direct)).events), numbers(5));
+}
+
+export async function aWriterNoticesThatItsStreamIsGone({ append, appendAll, finish, tail }, stream, { direct, lossy }) {
+  const strict = { ...direct, sameStream: true };
+  await appendAll(stream, [0], strict);
+  await append(stream, 'of another writer', lossy);
+  await append(stream, 1, strict);
+  await onStream('DELETE', direct, stream);
+  const failures = await Promise.all([append(stream, 2, strict), finish(stream, 'done', strict)].map(failureOf));
+  same(failures.map(failure => [kindOf(failure), failure.stored]), Array(2).fill(['generation_changed', 'no']));
+  same((await failureOf(tail(stream, 1, direct))).status, 404);
+  same((await warningsOf(() => Promise.all([append(stream, 3, direct), append(stream, 4, direct)]))).length, 1);
+
+  const striped = `${stream}-striped`;
+  await onStream('PUT', direct, striped, { stripes: 2 });
+  await append(striped, 0, strict);
+  await onStream('DELETE', direct, striped);
+  for (const stored of ['yes', 'no']) same((await failureOf(append(striped, 1, strict))).stored, stored);
+}
+
+export async function streamsAreReadListedAndDeleted({ append, appendAll, deleteStream, listStreams, read }, stream, { direct }) {
+  const [a, b] = [`${stream}/a ä`, `${stream}/b/`];
+  await appendAll(a, numbers(5), { ...direct, finish: 'done' });
+  same(await dataOf(read(a, { ...direct, order: 'desc', limit: 2 })), [4, 3]);
+  same(await dataOf(read(a, { ...direct, after: 'earliest', from: new Date(0), filter: '@ > 2' })), [3, 4]);
+  same(await warningsOf(() => Promise.all([append(b, 0, direct), append(b, 1, direct), deleteStream(b, direct), append(b, 2, direct)])), []);
+  same(await dataOf(read(b, direct)), [2]);
+  same((await all(listStreams({ ...direct, prefix: `${stream}/` }))).map(info => info.stream), [a, b]);
+  same((await failureOf(deleteStream(stream, direct))).status, 404);
+}
+
+export async function aReadPassesNothingInSilence({ listStreams, read }, stream, { direct }) {
+  const answering = (page, work) => replacing(globalThis, 'fetch', async () => Response.json(page), work);
+  const events = [{ id: '9-0', data: 1 }, { id: '12-0', data: 2 }];
+  const page = { events, next: null, complete: true, gaps: [{ from: '9-0', to: '11-0', reason: 'lost' }] };
+  const got = [];
+  const collect = options => async () => {
+    for await (const event of read(stream, { ...direct, deadlineMs: 0, ...options })) got.push(event.data);
+  };
+  const onGap = gap => got.push(gap.reason);
+  await answering(page, collect({ onGap }));
+  await answering({ ...page, events: [...events].reverse() }, collect({ onGap, order: 'desc' }));
+  same(kindOf(await failureOf(answering(page, collect()))), 'gap');
+  same(kindOf(await failureOf(answering({ ...page, complete: false }, collect()))), 'unavailable');
+  same(got, [1, 'lost', 2, 2, 'lost', 1, 1]);
+  same(kindOf(await failureOf(answering({ streams: [], complete: false }, () => all(listStreams({ ...direct, deadlineMs: 0 }))))), 'unavailable');
+}
+
+export async function aWaitEndsAtItsLimit({ append, follow }, stream, { direct }) {
+  for (const transport of [undefined, 'sse']) {
+    const problem = await watch(follow, stream, () => {}, { ...direct, transport, waitMs: 100, token: async () => 'any' }).reaches('ended');
+    same([kindOf(problem), problem.detail.endsWith('the token may not read it; waited 100 ms')], ['not_found', true]);
+  }
+  await append(stream, 0, { ...direct, finish: 'done' });
+  same(kindOf(await watch(follow, stream, () => {}, { ...direct, waitMs: 0 }).reaches('ended')), 'finished');
+}
+
+export async function aRefusedTokenIsRenewedOnce({ append, consume, follow }, stream, { direct }) {
+  const refusal = () => Response.json({ type: 'urn:tidemark:problem:unauthorized', retryable: false }, { status: 401 });
+  const guard = async (fetch, address, request) => (request.headers.Authorization === 'Bearer new' ? fetch(address, request) : refusal());
+  await replacing(globalThis, 'fetch', guard, async () => {
+    let asked = 0;
+    const token = async () => ['old', undefined, 'new'][asked++] ?? Promise.reject(new Error('the login service is down'));
+    await Promise.all(numbers(3).map(n => append(stream + n, n, { ...direct, token })));
+    same(asked, 3);
+    const stale = { ...direct, token: () => 'old' };
+    same(kindOf(await watch(follow, stream, () => {}, { ...stale, transport: 'sse' }).reaches('ended')), 'unauthorized');
+    same(kindOf(await failureOf(consume(stream, 'g', () => {}, { ...stale, onState: () => {} }).done)), 'unauthorized');
+  });
+}
+
+// ---- workers that stop or fail
+
+export async function aClosedWorkerLeavesNoTrace({ appendAll, consume, group }, stream, { direct }) {
+  await appendAll(stream, numbers(20), direct);
+  const options = { ...direct, max: 20, settings: { max_deliveries: 1 } };
+  const first = consume(stream, 'g', () => { first.close(); }, options);
+  await first.done;
+  const verbs = group(stream, 'g', direct);
+  const { events } = await verbs.take('other', { max: 20 });
+  same(events.map(event => event.deliveries), Array(19).fill(1));
+
+  // Closes as the group is joined, as the first take leaves, and as the waiting one does.
+  for (const requests of [0, 1, 2]) {
+    const worker = consume(stream, 'g', () => {}, options);
+    for (let n = 0; n < requests; n++) await nextCall(globalThis, 'fetch');
+    await worker.close();
+  }
+  same((await verbs.show()).consumers.map(consumer => consumer.name), ['other']);
+}
+
+export async function onlyTheBadEventDiesAndSaysWhy({ appendAll, consume, group }, stream, { direct }) {
+  await appendAll(stream, [1, 2, 3, 4], { ...direct, finish: 'done' });
+  const seen = [];
+  await consume(stream, 'g', ({ data, deliveries }) => {
+    seen.push(`${data}/${deliveries}`);
+    if (data === 2) throw new Error('database\nis locked');
+  }, { ...direct, max: 10, settings: { ordered: true, max_deliveries: 2 }, onFailed: () => {} }).done;
+  same(seen, ['1/1', '2/1', '2/2', '3/1', '4/1']);
+  const { events } = await group(stream, 'g', direct).pending({ dead: true });
+  same(events.map(letter => [letter.reason, letter.last_failure]), [['max_deliveries', 'database is locked']]);
+}
+
+export async function aHandlerThatHangsFailsAtItsLimit({ appendAll, consume, group }, stream, { direct }) {
+  await appendAll(stream, numbers(2), { ...direct, finish: 'done' });
+  const signals = [];
+  const handler = ({ data }, overdue) => signals.push(overdue) && data === 0 && new Promise(() => {});
+  await consume(stream, 'g', handler, { ...direct, handlerTimeoutMs: 50, settings: { max_deliveries: 1 }, onFailed: () => {} }).done;
+  same(signals.map(overdue => overdue.aborted), [true, false]);
+  same((await group(stream, 'g', direct).pending({ dead: true })).events.map(letter => letter.last_failure), ['the handler took longer than 50 ms']);
+}
+
+export async function aWorkerFallsBackForAnOlderServer({ appendAll, consume, group }, stream, { direct }) {
+  await appendAll(stream, numbers(2), direct);
+  const older = async (fetch, address, request) => {
+    const parameter = /reason|untried/.exec(request.body)?.[0];
+    if (!parameter && !address.pathname.endsWith('/leave')) return fetch(address, request);
+    return Response.json({ parameter, retryable: false }, { status: parameter ? 400 : 404 });
+  };
+  await replacing(globalThis, 'fetch', older, () => {
+    const worker = consume(stream, 'g', () => Promise.reject(new Error('no')), { ...direct, max: 2, onFailed: () => worker.close() });
+    return worker.done;
+  });
+  same((await group(stream, 'g', direct).pending()).events.map(event => event.state === 'held'), [false, false]);
+}

@@ -13,13 +13,13 @@ const part = id => /** @type {HTMLElement} */ (document.getElementById(id));
 function read() {
   follow(stream, ({ data }) => part('answer').append(data), {
     after: 'earliest',
-    wait: true,
+    waitMs: 60_000,
     onFinish: reason => show(reason === 'idle' ? 'the writer is gone' : `finished: ${reason}`),
     onGap: () => part('answer').append('[…] '),
     onState: (state, problem) => {
       if (state === 'waiting') show(problem?.status === 404 ? 'waiting for the first word' : 'the server is away; connecting again');
       else if (state !== 'ended') show('the answer is coming', 'live');
-      else if (!problem.type?.endsWith(':finished')) show(problem.detail);
+      else if (!problem?.type?.endsWith(':finished')) show(problem?.detail ?? 'ended');
     },
   });
 }

@@ -94,6 +94,9 @@ final class WebFiles {
         if (type == null) {
             return null;
         }
+        if (name.equals("/tidemark.js")) {
+            return new WebFile(type, ScriptBundle.of("/web" + name));
+        }
         try (InputStream in = WebFiles.class.getResourceAsStream("/web" + name)) {
             return in == null ? null : new WebFile(type, in.readAllBytes());
         } catch (IOException e) {

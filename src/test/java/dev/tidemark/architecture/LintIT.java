@@ -59,13 +59,13 @@ class LintIT {
     void tscCheckJs() throws Exception {
         write("src/main/a.js", "/** @param {number} n */\nexport const shout = n => n.toUpperCase();\n");
         write("src/main/b.js", "export const untyped = n => n;\n");
-        write("src/main/c.js", "export { follow } from './resources/web/tidemark.js';\n");
-        write("src/main/resources/web/tidemark.js", "export const follow = exempt => exempt;\n");
+        write("src/main/c.js", "export { follow } from './resources/web/examples/chart.js';\n");
+        write("src/main/resources/web/examples/chart.js", "export const follow = exempt => exempt;\n");
 
         String found = typeErrors(bad);
         assertFinds("a.js(2,29): error TS2339", found);
         assertFinds("b.js(1,24): error TS7006", found);
-        assertFalse(found.contains("tidemark.js"), found);
+        assertFalse(found.contains("chart.js"), found);
         assertEquals("", typeErrors(PROJECT));
     }
 

@@ -13,6 +13,7 @@ import dev.tidemark.support.proxy.FrontProxy;
 import dev.tidemark.support.proxy.TcpProxy;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -55,13 +56,28 @@ class JavaScriptIT {
             "onlyTheBadByteOfTextIsReplaced",
             "aFilterSurvivesCutsAndMovesTheCursor",
             "aSearchThatStopsEarlySaysWhereToGoOn",
-            "heartbeatsAndGapsOfALongSearchAreNoEvents");
+            "heartbeatsAndGapsOfALongSearchAreNoEvents",
+            "unawaitedAppendsKeepTheirOrderAndTheirOwnCursors",
+            "aBadCallFailsAlone",
+            "theQueueHasLimitsOfSizeAndTimeAndKeepaliveSkipsIt",
+            "nullCountsAsAbsent",
+            "bytesNeedATypeAndJoinAgain",
+            "conditionsHoldOverLostAnswers",
+            "aWriterNoticesThatItsStreamIsGone",
+            "streamsAreReadListedAndDeleted",
+            "aReadPassesNothingInSilence",
+            "aWaitEndsAtItsLimit",
+            "aRefusedTokenIsRenewedOnce");
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
             "workersEndWithTheirStream",
             "aSlowWorkerKeepsItsEventsAndGivesTheRestBack",
             "aWorkerRefusesMisplacedOptionsAndTellsWhyItEnds",
-            "anOrderedWorkerGetsEachEventOnceOverCuts");
+            "anOrderedWorkerGetsEachEventOnceOverCuts",
+            "aClosedWorkerLeavesNoTrace",
+            "onlyTheBadEventDiesAndSaysWhy",
+            "aHandlerThatHangsFailsAtItsLimit",
+            "aWorkerFallsBackForAnOlderServer");
     private static final List<String> IN_A_BROWSER =
             List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
 
@@ -156,10 +172,11 @@ class JavaScriptIT {
     }
 
     private String libraryAsFile() throws IOException {
-        return Files.writeString(
-                        dir.resolve("tidemark.mjs"), Files.readString(Path.of("src/main/resources/web/tidemark.js")))
-                .toUri()
-                .toString();
+        Path file = dir.resolve("tidemark.mjs");
+        try (InputStream served =
+                URI.create(SERVER.url() + "/tidemark.js").toURL().openStream()) {
+            return Files.write(file, served.readAllBytes()).toUri().toString();
+        }
     }
 
     private LineProgram node(String program) throws IOException {

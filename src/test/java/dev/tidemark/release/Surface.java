@@ -30,7 +30,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class Surface {
     private static final List<String> PACKAGES = List.of("dev.tidemark.client", "dev.tidemark.junit");
-    private static final Pattern EXPORT = Pattern.compile("(?m)^export (?:async )?(?:function|class|const) (\\w+)");
+    private static final Pattern EXPORT = Pattern.compile("(?m)^export \\{ (.*) }");
 
     private final SortedSet<String> lines = new TreeSet<>();
 
@@ -49,7 +49,10 @@ final class Surface {
         Stream.of(Setting.values()).forEach(setting -> surface.lines.add("stream-setting " + setting.key()));
         surface.lines.addAll(ApiSurface.ofHttp(resource("openapi.yaml")));
         surface.lines.addAll(ApiSurface.ofWebSocket(resource("asyncapi.yaml")));
-        EXPORT.matcher(resource("web/tidemark.js")).results().forEach(name -> surface.lines.add("js " + name.group(1)));
+        EXPORT.matcher(resource("web/tidemark.js"))
+                .results()
+                .flatMap(names -> Pattern.compile(", ").splitAsStream(names.group(1)))
+                .forEach(name -> surface.lines.add("js " + name));
         return surface.lines;
     }
 

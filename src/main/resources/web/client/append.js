@@ -1,0 +1,53 @@
+// The calls that write to a stream.
+import { asError, Call } from './calls.js';
+import { laneOf } from './lanes.js';
+import { refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
+import { payloadOfAll, payloadOfOne } from './payloads.js';
+import { unusable } from './problems.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
+  'ifEmpty', 'sameStream', 'maxQueuedBytes'];
+
+/** @type {typeof Api.append} */
+export function append(stream, value, given) {
+  return store(stream, given, options => {
+    warnOfUnknown('append', options, APPEND_OPTIONS);
+    return payloadOfOne(value, options.contentType);
+  });
+}
+
+/** @type {typeof Api.appendAll} */
+export function appendAll(stream, values, given) {
+  return store(stream, given, options => {
+    refuseUnknown(options, APPEND_OPTIONS);
+    return payloadOfAll(values, options.contentType, options.finish !== undefined);
+  });
+}
+
+/** @type {typeof Api.finish} */
+export function finish(stream, reason, options) {
+  return appendAll(stream, [], { ...options, finish: `${reason ?? 'done'}` });
+}
+
+/**
+ * @param {string} stream
+ * @param {Api.AppendOptions | undefined} given
+ * @param {(options: import('./calls.js').CallOptions) => import('./payloads.js').Payload} encode
+ * @returns {Promise<Api.Appended>}
+ */
+function store(stream, given, encode) {
+  try {
+    const options = withoutNulls(given);
+    if (options.finish === false) options.finish = undefined;
+    if (options.ifMatch !== undefined && !/^"?[\w-]+"?$/.test(options.ifMatch)) throw unusable("the option 'ifMatch' isn't a cursor or an id");
+    const payload = encode(options);
+    const lane = laneOf(options.url, stream);
+    const call = new Call(payload, options);
+    lane.add(call);
+    return call.result;
+  } catch (failure) {
+    return Promise.reject(Object.assign(asError(failure), { stored: 'no' }));
+  }
+}

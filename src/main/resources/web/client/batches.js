@@ -1,0 +1,163 @@
+// Sends the events of one or more calls as one request, and gives each call its own outcome.
+import { cursorWithin, sameGeneration } from './cursors.js';
+import { NDJSON } from './payloads.js';
+import { errorOf, PROBLEM } from './problems.js';
+import { addressOf, ANSWER_MS, ask, redirectOf } from './requests.js';
+import { mayPass, pauseMs, sleep } from './retries.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+/** @import { Call } from './calls.js' */
+/** @import { Lane } from './lanes.js' */
+
+/** A try waits longer for its response by the time that a slow line takes for the body. */
+const SLOW_BYTES_PER_MS = 10;
+/** Refusals that may be due to one call of several, or to their sum. */
+const CONTENT_REFUSALS = [400, 413, 422];
+
+/**
+ * Tries until each call is stored, refused for good, or out of time. Never rejects.
+ *
+ * @param {Lane} lane
+ * @param {Call[]} calls
+ * @param {import('./producers.js').Producer} producer
+ * @returns {Promise<void>}
+ */
+export async function sendBatch(lane, calls, producer) {
+  /** @type {Record<string, string> | undefined} With an epoch for each request, the server refuses a late copy of one that was given up. */
+  let identity = { 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+  /** @type {'no' | 'unknown'} */
+  let stored = 'no';
+  let guard = guardOf(lane, calls[0]);
+  for (let failures = 0; calls.some(call => call.isOpen); failures++) {
+    // A request that may be stored has to be repeated as it was.
+    if (stored === 'no') calls = calls.filter(call => call.isOpen);
+    try {
+      if (calls[0].options.sameStream && lane.isReplaced) throw replacementOf(lane.stream);
+      return handOut(lane, calls, await postBatch(lane.stream, calls, { ...identity, ...guard }));
+    } catch (/** @type {any} */ failure) {
+      if (mayHaveStored(failure)) stored = 'unknown';
+      if (guard && failure.status === 412) {
+        // In the same generation, only another writer has come between.
+        if (sameGeneration(failure.cursor, lane.cursor)) guard = undefined;
+        else calls.forEach(call => call.fail(replacementOf(lane.stream), stored));
+      } else if (failure.type === `${PROBLEM}too_many_producers` && identity && stored === 'no') {
+        // The stream has no place to remember this writer. Without one, the append is sent again only while nothing can be stored.
+        identity = undefined;
+      } else if (calls.length > 1 && stored === 'no' && CONTENT_REFUSALS.includes(failure.status)) {
+        const half = calls.length >> 1;
+        await sendBatch(lane, calls.slice(0, half), producer);
+        await sendBatch(lane, calls.slice(half), producer);
+      } else if (mayPass(failure) && (identity || stored === 'no')) {
+        lane.failOverdue(failure);
+        await pauseForRetry(calls, failure, failures, stored);
+      } else {
+        calls.forEach(call => call.fail(failure, stored));
+      }
+    }
+  }
+}
+
+/**
+ * Pauses, and fails the calls that have no time for another try.
+ *
+ * @param {Call[]} calls
+ * @param {any} failure
+ * @param {number} failures number of failures before this one
+ * @param {'no' | 'unknown'} stored
+ */
+async function pauseForRetry(calls, failure, failures, stored) {
+  /** @param {number} time */
+  const failUnlessLaterThan = time => calls.filter(call => !(call.until > time)).forEach(call => call.fail(failure, stored));
+  const left = Math.max(0, ...calls.map(call => call.until - Date.now()));
+  const pause = Math.min(failure.retry_after_ms ?? 0, left / 2) + pauseMs(failures) / 5;
+  failUnlessLaterThan(Date.now() + pause);
+  if (calls.some(call => call.isOpen)) await sleep(pause);
+  // A page may have slept for longer than the server remembers.
+  failUnlessLaterThan(Date.now() - ANSWER_MS);
+}
+
+/**
+ * @param {Lane} lane
+ * @param {Call} call
+ * @returns {Record<string, string> | undefined} the header that keeps `sameStream` from creating a stream; only where order is final at once
+ */
+function guardOf({ cursor }, call) {
+  return call.options.sameStream && !call.hasCondition && cursor?.startsWith('1') ? { 'If-Match': `"${cursor}"` } : undefined;
+}
+
+/**
+ * @param {string} stream
+ * @param {Call[]} calls
+ * @param {Record<string, string>} headers
+ * @returns {Promise<Api.Appended & {ids?: string[]}>}
+ */
+async function postBatch(stream, calls, headers) {
+  const { url, token, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
+  const ids = calls.length > 1 || undefined;
+  const { type, body } = ids ? { type: NDJSON, body: calls.map(call => call.payload.body).join('\n') } : calls[0].payload;
+  const address = addressOf(url, stream, 'events', { ids, finish, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
+  headers['Content-Type'] = type;
+  if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
+  if (ifEmpty) headers['If-None-Match'] = '*';
+  const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS));
+  return acknowledgementIn(await ask(address, token, { method: 'POST', headers, body, signal, keepalive }));
+}
+
+/**
+ * @param {Lane} lane
+ * @param {Call[]} calls
+ * @param {Api.Appended & {ids?: string[]}} acknowledgement
+ */
+function handOut(lane, calls, { ids, ...whole }) {
+  const isNew = lane.cursor !== undefined && !sameGeneration(lane.cursor, whole.cursor);
+  lane.isReplaced = isNew && Boolean(calls[0].options.sameStream);
+  if (isNew) {
+    const replacement = replacementOf(lane.stream);
+    if (lane.isReplaced) return calls.forEach(call => call.fail(replacement, 'yes'));
+    console.warn(`${replacement.message}. A new stream has begun; the option 'sameStream' makes this an error`);
+  }
+  // After its own finish, a writer that uses the name again means a new stream.
+  lane.cursor = whole.finished ? undefined : whole.cursor;
+  let at = 0;
+  for (const call of calls) {
+    const count = call.payload.lines;
+    const last = ids?.[at + count - 1];
+    call.settle(last ? { ...whole, count, first: ids[at], last, cursor: cursorWithin(whole.cursor, last) } : whole);
+    at += count;
+  }
+}
+
+/** @param {string} stream */
+function replacementOf(stream) {
+  const detail = `stream '${stream}' has expired or was deleted since the last append, and its earlier events are gone`;
+  return errorOf('generation_changed', detail, { stored: 'no' });
+}
+
+/**
+ * Status 200 alone proves nothing: after a redirect with 301, 302 or 303, fetch sends a GET, and another server may accept anything.
+ *
+ * @param {Response} answer to an append, with a status of success
+ * @returns {Promise<Api.Appended>} the server's acknowledgement; rejects if the answer isn't one
+ */
+async function acknowledgementIn(answer) {
+  const text = await answer.text();
+  let fields;
+  try {
+    fields = JSON.parse(text);
+  } catch (cut) {
+    if (/json/.test(answer.headers.get('Content-Type') ?? '')) throw cut;
+  }
+  if (typeof fields?.first === 'string' && typeof fields.last === 'string' && fields.count > 0) return fields;
+  const stored = answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown';
+  throw Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored });
+}
+
+/**
+ * @param {any} failure of one try
+ * @returns {boolean} true unless it is certain that this try stored nothing
+ */
+function mayHaveStored(failure) {
+  if (failure.stored) return failure.stored !== 'no';
+  // Only Node.js tells that no connection was made.
+  return failure.status ? failure.status >= 500 : !['ECONNREFUSED', 'ENOTFOUND'].includes(failure.cause?.code);
+}

@@ -1,0 +1,50 @@
+// Notices when a browser has no connection left for a request.
+import { PROBLEM } from './problems.js';
+
+/** Connections that a browser opens to one server over HTTP/1.1, for all tabs together. Each event stream keeps one. */
+const BROWSER_CONNECTIONS = 6;
+/** Time without an answer after which a request may be stuck behind event streams. */
+const STUCK_MS = 2_000;
+export const NO_CONNECTION = `${PROBLEM}too_many_event_streams`;
+
+/** @type {Set<URL>} the addresses of the event streams that are open */
+export const eventStreams = new Set();
+
+/**
+ * @param {string} users the beginning of a sentence: who keeps the connections
+ * @returns {Error} the problem of a request for which the browser has no connection left
+ */
+export function noConnection(users) {
+  const detail = `${users} keep all ${BROWSER_CONNECTIONS} connections that a browser opens to one server;`
+    + ' follow by WebSocket, close a subscription, or put a proxy with HTTP/2 in front';
+  return Object.assign(new Error(detail), { type: NO_CONNECTION, problem: NO_CONNECTION, title: 'Too many event streams', detail });
+}
+
+/**
+ * Fetches, but fails where a browser would queue the request behind this page's event streams for ever. Their number alone doesn't tell,
+ * because HTTP/2 allows many more. So a second request, which the server always answers at once, has to be stuck too.
+ *
+ * @param {URL} address
+ * @param {RequestInit} request
+ * @returns {Promise<Response>}
+ */
+export async function fetchUnlessStuck(address, request) {
+  if (!globalThis.location) return fetch(address, request);
+  const abort = new AbortController();
+  request.signal?.throwIfAborted();
+  request.signal?.addEventListener('abort', () => abort.abort(request.signal?.reason));
+  const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
+  const health = address.origin + address.pathname.replace(/(.*)\/v1\/streams.*/, '$1/health/live');
+  const isSilent = () => fetch(health, { signal: AbortSignal.timeout(STUCK_MS) })
+    .then(() => false, failure => failure.name === 'TimeoutError');
+  let waits = true;
+  const watch = setInterval(async () => {
+    if (isFull() && await isSilent() && isFull() && waits) abort.abort(Object.assign(noConnection("this page's event streams"), { full: true }));
+  }, STUCK_MS);
+  try {
+    return await fetch(address, { ...request, signal: abort.signal });
+  } finally {
+    waits = false;
+    clearInterval(watch);
+  }
+}

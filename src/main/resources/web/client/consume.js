@@ -1,0 +1,246 @@
+// A worker of a consumer group.
+import { group } from './group.js';
+import { checkTimeLimit, unknownIn, withoutNulls } from './options.js';
+import { endOf, errorOf, FINISHED, isAbsence, tell, unusable } from './problems.js';
+import { LOOK_MS, mayPass, pauseMs, sleep } from './retries.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+/** The server holds a take this long while it has no event. */
+const TAKE_WAIT_MS = 20_000;
+/** Longest time between two extensions of held events. Far below the usual `ack_wait`, which may be lowered while a worker runs. */
+const EXTEND_MS_MAX = 1_000;
+const REASON_BYTES_MAX = 200;
+/** A worker that holds no event waits this long for the server when it closes. */
+const LEAVE_MS = 2_000;
+/** Fields of a release that older servers refuse. */
+const NEWER_FIELDS = ['reason', 'untried', 'rest_untried'];
+
+/** @typedef {{open: Api.Delivery[], done: string[]}} Held Events without an outcome, and the ids of those that are done, but not acknowledged. */
+
+/** Thrown by the handler of `consume` for an event that no further try can help. The event becomes a dead letter at once. */
+export class Rejection extends Error {}
+
+/** @type {typeof Api.consume} */
+export function consume(stream, name, onEvent, given) {
+  const options = withoutNulls(given);
+  const known = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState', 'handlerTimeoutMs'];
+  const [unknown] = unknownIn(options, known);
+  if (unknown) throw unusable(`${unknown}. 'after' and 'filter' belong into 'settings'`);
+  checkTimeLimit('handlerTimeoutMs', options.handlerTimeoutMs, 1);
+  let warned = false;
+  const { url, token, max = 1, consumer = `worker-${Math.random().toString(36).slice(2)}` } = options;
+  const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
+  const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
+  const onState = options.onState ?? ((state, problem) => {
+    if (state === 'ended' && problem?.type !== FINISHED) console.error(`consuming '${stream}' ended`, problem);
+    if (state === 'waiting' && !warned) console.warn(`consuming '${stream}' waits, and tries again`, problem);
+    warned = state === 'waiting';
+  });
+  const verbs = group(stream, name, { url, token });
+  const closing = new AbortController();
+  /** @type {Held} the events of the last take */
+  let held = { open: [], done: [] };
+  /** The consumer may hold events of an earlier run. Their delivery counts, because one of them may have ended that run. */
+  let mayInherit = options.consumer !== undefined;
+  /** The consumer may hold events of an earlier run, or of a lost answer. An ordered group would give it later ones first. */
+  let mayHoldUnseen = mayInherit;
+  let hasTaken = false;
+  let ordered = false;
+  let connected = false;
+  /** @type {(() => Promise<void>) | undefined} reports a handler's failure, until the server has it */
+  let report;
+  /** @type {ReturnType<typeof setInterval>} */
+  let extending;
+
+  /**
+   * Makes a call until it succeeds. Throws if that makes no sense, or the worker is closed.
+   *
+   * @template T
+   * @param {() => Promise<T>} call
+   * @returns {Promise<T>}
+   */
+  async function persist(call, passes = mayPass) {
+    for (let failures = 0; ; failures++) {
+      try {
+        const result = await call();
+        if (!connected) tell(onState, 'open');
+        connected = true;
+        return result;
+      } catch (/** @type {any} */ failure) {
+        if (closing.signal.aborted || !(passes(failure) || failure.status >= 500)) throw failure;
+        connected = false;
+        tell(onState, 'waiting', failure);
+        await sleep(failure.status === 404 ? LOOK_MS : pauseMs(failures), closing.signal);
+        closing.signal.throwIfAborted();
+      }
+    }
+  }
+
+  /** @param {Held} events */
+  async function acknowledge(events) {
+    const ids = new Set(events.done);
+    if (ids.size > 0) await verbs.ack([...ids]);
+    events.done = events.done.filter(id => !ids.has(id));
+  }
+
+  /** @param {Held} events */
+  async function extend(events) {
+    if (events.open.length === 0) return;
+    const lost = new Set((await verbs.extend(consumer, events.open.map(event => event.id))).ignored);
+    events.open = events.open.filter(event => !lost.has(event.id));
+  }
+
+  /**
+   * @param {{id: string}[]} events
+   * @param {string | undefined} delay
+   * @param {Api.ReleaseOptions} how dropped for an older server
+   */
+  async function release(events, delay, how) {
+    if (events.length === 0) return;
+    const ids = events.map(event => event.id);
+    await verbs.release(consumer, ids, how.untried ? undefined : delay, how).catch(failure => {
+      if (!NEWER_FIELDS.includes(failure.parameter)) throw failure;
+      return verbs.release(consumer, ids, delay);
+    });
+  }
+
+  /**
+   * Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
+   *
+   * @param {boolean} idle
+   * @returns {ReturnType<Api.Group['take']>}
+   */
+  async function take(idle) {
+    if (mayHoldUnseen) {
+      await acknowledge(held);
+      const { events } = await verbs.pending({ consumer, limit: 10_000 });
+      await release(events.filter(event => event.state === 'held'), '0s', mayInherit ? {} : { untried: true });
+      mayInherit = false;
+    }
+    mayHoldUnseen = hasTaken = true;
+    const taken = await (idle ? awaitEvents() : verbs.take(consumer, { max, ack: held.done }));
+    mayHoldUnseen = false;
+    return taken;
+  }
+
+  /** @returns {ReturnType<Api.Group['take']>} */
+  async function awaitEvents() {
+    closing.signal.throwIfAborted();
+    const abort = new AbortController();
+    /** @type {Promise<void> | undefined} */
+    let stopping;
+    // The server ends the take. One that was only cut off here could still arrive after the worker has left.
+    const stop = () => { stopping = verbs.leave(consumer, { signal: AbortSignal.timeout(LEAVE_MS) }).catch(() => {}).then(() => abort.abort()); };
+    closing.signal.addEventListener('abort', stop);
+    try {
+      return await verbs.take(consumer, { max, waitMs: TAKE_WAIT_MS, signal: abort.signal });
+    } catch (/** @type {any} */ failure) {
+      if (failure.status !== 401 || typeof token !== 'function') throw failure;
+      // Even a new token may expire during the wait. A take that doesn't wait shows whether the tokens are wrong.
+      return { events: [], gaps: [], more: true };
+    } finally {
+      closing.signal.removeEventListener('abort', stop);
+      await stopping;
+    }
+  }
+
+  /** @param {Api.Delivery} event */
+  async function handle(event) {
+    const drop = () => { held.open = held.open.filter(other => other !== event); };
+    try {
+      await runHandler(onEvent, event, options.handlerTimeoutMs);
+      drop();
+      held.done.push(event.id);
+    } catch (failure) {
+      tell(onFailed, event, failure);
+      const reason = reasonOf(failure);
+      // In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped.
+      report = async () => {
+        await acknowledge(held);
+        if (failure instanceof Rejection) await verbs.reject(consumer, [event.id], reason);
+        else await release([event], undefined, { reason: reason || undefined, restUntried: ordered || undefined });
+        drop();
+        await extend(held);
+      };
+      await persist(report);
+      report = undefined;
+    }
+  }
+
+  /** Settles the events that the handler got, and gives the others back uncounted. */
+  async function leave() {
+    await report?.();
+    await acknowledge(held);
+    const signal = held.open.length === 0 ? AbortSignal.timeout(LEAVE_MS) : undefined;
+    await verbs.leave(consumer, { forget: options.consumer === undefined, signal }).catch(() => release(held.open, '0s', { untried: true }));
+  }
+
+  async function work() {
+    const settings = { ...options.settings };
+    const joined = await persist(() => verbs.create(settings), failure => {
+      const awaited = isAbsence(failure);
+      // All that the stream will have is newer than this call.
+      if (awaited && settings.after === 'latest') settings.after = 'earliest';
+      return awaited || mayPass(failure);
+    });
+    const [, amount = Infinity, unit] = /^(\d+)(ms|s)$/.exec(joined.settings.ack_wait) ?? [];
+    ordered = joined.settings.ordered;
+    /** @type {Promise<void> | undefined} */
+    let keeping;
+    extending = setInterval(() => {
+      // A failure is tried again with the next round, and one that lasts ends the work.
+      if (held.open.length > 0) keeping ??= Promise.allSettled([extend(held), acknowledge(held)]).then(() => { keeping = undefined; });
+    }, Math.min(EXTEND_MS_MAX, Number(amount) * (unit === 's' ? 1_000 : 1) / 3));
+    for (let idle = false; !closing.signal.aborted;) {
+      const { events, gaps, more, finished: isOver } = await persist(() => take(idle));
+      held = { open: events, done: [] };
+      gaps.forEach(gap => tell(onGap, gap));
+      if (isOver && events.length === 0) {
+        if (options.onFinish) tell(options.onFinish);
+        return tell(onState, 'ended', endOf(stream));
+      }
+      idle = events.length === 0 && !more;
+      while (held.open.length > 0 && !closing.signal.aborted) await handle(held.open[0]);
+    }
+  }
+
+  const working = work();
+  const ended = working.catch(problem => closing.signal.aborted || tell(onState, 'ended', problem)).then(async () => {
+    clearInterval(extending);
+    // Events that don't reach the server now are due after `ack_wait`.
+    if (hasTaken) await leave().catch(() => {});
+  });
+  const done = ended.then(() => (closing.signal.aborted ? undefined : working)).then(() => {});
+  done.catch(() => {}); // `onState` has told of the failure
+  return { consumer, done, close: () => { closing.abort(); return ended; } };
+}
+
+/**
+ * @param {(event: Api.Delivery, signal?: AbortSignal) => unknown} handler
+ * @param {Api.Delivery} event
+ * @param {number | undefined} timeoutMs after this time the handler counts as failed, and its signal aborts
+ */
+async function runHandler(handler, event, timeoutMs) {
+  if (timeoutMs === undefined) return handler(event);
+  const abort = new AbortController();
+  const overdue = new Promise((_, reject) => abort.signal.addEventListener('abort', () => reject(abort.signal.reason)));
+  const timer = setTimeout(() => abort.abort(errorOf('handler_timeout', `the handler took longer than ${timeoutMs} ms`)), timeoutMs);
+  try {
+    return await Promise.race([overdue, handler(event, abort.signal)]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * @param {any} failure anything that a handler throws
+ * @returns {string} its message in the form that the server takes
+ */
+function reasonOf(failure) {
+  const said = failure?.message ?? failure;
+  const message = typeof said === 'object' ? 'the handler threw an object without a message' : String(said);
+  const bytes = new Uint8Array(REASON_BYTES_MAX);
+  const { written } = new TextEncoder().encodeInto(message.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' '), bytes);
+  return new TextDecoder().decode(bytes.subarray(0, written));
+}

@@ -1,0 +1,219 @@
+// Follows a stream over any break of the connection.
+import { NO_CONNECTION, noConnection } from './connections.js';
+import { parse } from './messages.js';
+import { checkTimeLimit, warnOfUnknown, withoutNulls } from './options.js';
+import { endOf, FINISHED, isAbsence, problemOf, tell } from './problems.js';
+import { addressOf } from './requests.js';
+import { LOOK_MS, pauseMs } from './retries.js';
+import { openConnection } from './transports.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+/** The server writes at least every 15 seconds. A connection that is silent for longer than this is dead. */
+const SILENCE_MS = 20_000;
+/** Characters of messages that may wait for a handler. Above this the connection is cut, and made again when the handler has caught up. */
+const BACKLOG_CHARS_MAX = 2 << 20;
+/** After so long, a follower with a token warns that its stream may be refused rather than absent. The server doesn't say which. */
+const DOUBT_MS = 3_000;
+const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
+  'onState', 'waitMs'];
+
+/** @type {typeof Api.follow} */
+export function follow(stream, onEvent, given) {
+  const options = withoutNulls(given);
+  warnOfUnknown('follow', options, FOLLOW_OPTIONS);
+  const { tail, filter, url, token, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
+  checkTimeLimit('waitMs', waitMs, 0);
+  const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
+  const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
+  const onState = options.onState ?? ((state, problem) => {
+    if (state === 'ended' && problem?.type !== FINISHED) console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
+    else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
+  });
+  const subscription = { cursor: options.after, close: () => { closed = true; stopWaiting(); disconnect(); } };
+  const backlog = inOrder();
+  /** Ends the connection or the pause before the next one. */
+  let disconnect = () => {};
+  let closed = false;
+  let greeted = false;
+  let wasFull = false;
+  let failures = 0;
+  let socketsWork = false;
+  /** True once the stream was found absent. The server then waits for it, unless it refuses to. Then this side looks again and again. */
+  let wasAbsent = false;
+  let serverWaits = true;
+  let stopWaiting = () => {};
+  /** True from a refusal of the token until the server has accepted the next one. */
+  let renewing = false;
+
+  /**
+   * Runs a step at once, or with `awaitHandler` behind the steps before it.
+   *
+   * @param {() => unknown} step
+   * @param {number} chars
+   */
+  function inTurn(step, chars) {
+    if (awaitHandler) backlog.add(() => closed || step(), chars);
+    else step();
+  }
+
+  /** @param {Api.Problem} problem */
+  function end(problem) {
+    if (closed) return;
+    subscription.close();
+    tell(onState, 'ended', problem);
+  }
+
+  /** @param {Api.Problem} absence */
+  function beginWaiting(absence) {
+    const limit = waitMs === undefined ? undefined : setTimeout(end, waitMs, { ...absence, detail: `${absence.detail}; waited ${waitMs} ms` });
+    const doubt = token && !options.onState ? setTimeout(() => console.warn(`following '${stream}' waits: ${absence.detail}`), DOUBT_MS) : undefined;
+    stopWaiting = () => [limit, doubt].forEach(timer => clearTimeout(timer));
+  }
+
+  const asksToWait = () => wasAbsent && serverWaits && !greeted;
+
+  function connect() {
+    const trySocket = socketsWork || (failures % 2 === 0 && typeof WebSocket === 'function');
+    const bySocket = transport ? transport === 'websocket' : trySocket;
+    const start = subscription.cursor ? { after: subscription.cursor } : { tail };
+    const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', { ...start, view, filter, wait: asksToWait() || undefined });
+    let heard = true;
+    let answered = false;
+    /** @type {Api.Problem | undefined} */
+    let problem;
+
+    /** @param {string} text */
+    const receive = text => {
+      const message = parse(text);
+      heard = answered = true;
+      // The message `finished` follows the finish.
+      if (message.finish) return;
+      if (message.type === 'finished') disconnect();
+      if (message.type === 'error') problem = message;
+      else renewing = false;
+      if (message.type === 'waiting') failures = 0;
+      if (message.type === 'hello') {
+        if (message.stream !== stream && stream.includes?.('/')) return end(renamed(stream, message.stream));
+        failures = 0;
+        greeted = true;
+        stopWaiting();
+        socketsWork ||= bySocket;
+      }
+      inTurn(() => deliver(message), text.length);
+      if (backlog.chars > BACKLOG_CHARS_MAX) {
+        disconnect();
+        inTurn(connect, 0);
+      }
+    };
+
+    /** @param {Api.Problem} [failure] */
+    const lost = failure => {
+      disconnect();
+      if ((problem ?? failure)?.status === 401) discardToken?.();
+      inTurn(() => reconnect(problem ?? failure), 0);
+    };
+
+    const { cut, discardToken } = openConnection(bySocket, address, token, receive, lost);
+    const watch = setInterval(() => {
+      if (!heard) lost(bySocket || answered || !globalThis.location ? undefined : noConnection("the server doesn't answer, or other tabs"));
+      heard = false;
+    }, SILENCE_MS);
+    disconnect = () => {
+      disconnect = () => {};
+      clearInterval(watch);
+      cut();
+    };
+  }
+
+  /**
+   * Hands a message to the program, and moves the cursor.
+   *
+   * @param {any} message
+   */
+  function deliver(message) {
+    /** @type {string} */
+    const type = message.type ?? 'event';
+    const handler = { event: onEvent, gap: onGap, finished: () => given?.onFinish?.(message.reason) }[type];
+    const state = /** @type {const} */ ({ hello: 'open', caught_up: 'live', fell_behind: 'open' })[type];
+    const move = () => { subscription.cursor = message.cursor ?? subscription.cursor; };
+    const endIfLast = () => type === 'finished' && end(endOf(stream));
+    if (handler && awaitHandler) {
+      return (async () => handler(message))().then(move).then(endIfLast, cause => {
+        const detail = `the handler failed at ${message.id ?? (type === 'gap' ? 'a gap' : 'the finish')}: ${cause?.message ?? cause}`;
+        end({ ...problemOf('handler_failed', detail), cause });
+      });
+    }
+    move();
+    if (handler) tell(handler, message);
+    if (type === 'hello' && message.searched) tell(onSearched, { complete: message.complete, next: message.next, searched: message.searched });
+    if (state) tell(onState, state);
+    endIfLast();
+  }
+
+  /**
+   * Connects again after a pause, or ends if that makes no sense.
+   *
+   * @param {any} problem
+   */
+  function reconnect(problem) {
+    if (problem?.status === 401 && typeof token === 'function' && !renewing) {
+      renewing = true;
+      return connect();
+    }
+    renewing = false;
+    if (asksToWait() && problem?.status === 400) {
+      serverWaits = false;
+      return connect();
+    }
+    const awaited = wait && !greeted && isAbsence(problem);
+    // A subscription that has worked goes on trying, and one that may use a WebSocket tries that first.
+    const crowdedOut = problem?.full && !greeted && (transport || wasFull);
+    wasFull ||= problem?.full;
+    if (crowdedOut || (!awaited && problem?.retryable === false && !(problem.status >= 500))) return end(problem);
+    if (awaited) {
+      if (token) problem.detail += ', or the token may not read it';
+      if (!wasAbsent) beginWaiting(problem);
+      failures = 0;
+      // All that the stream will have is newer than this call.
+      if ((subscription.cursor || 'latest') === 'latest') subscription.cursor = 'earliest';
+    }
+    const lookMs = wasAbsent ? LOOK_MS : 0;
+    wasAbsent ||= awaited;
+    const timer = setTimeout(connect, awaited ? lookMs : problem?.retry_after_ms ?? pauseMs(failures++));
+    disconnect = () => clearTimeout(timer);
+    tell(onState, 'waiting', problem);
+  }
+
+  connect();
+  return subscription;
+}
+
+/**
+ * A queue of steps. Each begins when the promise of the one before has settled.
+ *
+ * @returns {{chars: number, add: (step: () => unknown, chars: number) => void}} `chars` is the size of all steps that haven't ended
+ */
+function inOrder() {
+  /** @type {Promise<unknown>} */
+  let last = Promise.resolve();
+  /** @type {ReturnType<typeof inOrder>} */
+  const queue = {
+    chars: 0,
+    add(step, chars) {
+      queue.chars += chars;
+      last = last.then(step).finally(() => { queue.chars -= chars; });
+    },
+  };
+  return queue;
+}
+
+/**
+ * @param {string} meant
+ * @param {string} reached
+ * @returns {object} the problem of a subscription that a proxy has led to another stream
+ */
+function renamed(meant, reached) {
+  const detail = `stream '${meant}' was asked for, but '${reached}' answers; a proxy must pass the path on as it is, without decoding %2F`;
+  return { ...problemOf('bad_request', detail), status: 400 };
+}

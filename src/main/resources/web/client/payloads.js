@@ -1,0 +1,89 @@
+// Makes the body of an append. It is made at the call, so the caller may change its values afterwards.
+import { warnOnce } from './options.js';
+import { unusable } from './problems.js';
+
+export const NDJSON = 'application/x-ndjson';
+/** Types whose JSON lacks their content. */
+const NOT_FOR_JSON = /^(ArrayBuffer|Blob|File|Error|DOMException|Map|Set|Promise|ReadableStream|Response)$/;
+/** A value is searched deeply only if its JSON has a sign of those types, or of bytes. */
+const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"/;
+const SEARCH_DEPTH = 4;
+
+/**
+ * @typedef {object} Payload
+ * @property {string} type media type of the body
+ * @property {string | Blob} body
+ * @property {number} lines the number of events if the body can be joined with others as NDJSON, else 0
+ */
+
+/**
+ * @param {unknown} value
+ * @param {string | undefined} contentType
+ * @returns {Payload}
+ */
+export function payloadOfOne(value, contentType) {
+  if (contentType === undefined) return { type: 'application/json', body: jsonOf(value, 'the value'), lines: 1 };
+  if (!/^[!-~][ -~]*$/.test(contentType)) throw unusable("the option 'contentType' isn't a media type such as text/plain");
+  return { type: contentType, body: value instanceof Blob ? value : new Blob([exactBytes(value)]), lines: 0 };
+}
+
+/**
+ * @param {Iterable<unknown>} values
+ * @param {string | undefined} contentType
+ * @param {boolean} mayBeEmpty
+ * @returns {Payload}
+ */
+export function payloadOfAll(values, contentType, mayBeEmpty) {
+  if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
+  if (values instanceof Uint8Array) warnOnce("appendAll() makes an event of each byte of a Uint8Array; use append() with 'contentType'");
+  const isJson = contentType === undefined;
+  const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
+  if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
+  return { type: isJson ? NDJSON : 'application/vnd.tidemark.events+ndjson', body: lines.join('\n'), lines: isJson ? lines.length : 0 };
+}
+
+/**
+ * @param {unknown} value
+ * @param {string} name names the value in an error
+ * @returns {string}
+ */
+function jsonOf(value, name) {
+  const json = JSON.stringify(value);
+  if (json === undefined) throw unusable(`${name} isn't JSON`);
+  warnOfLoss(value, SUSPECT_JSON.test(json) ? SEARCH_DEPTH : 1);
+  return json;
+}
+
+/**
+ * @param {any} value
+ * @param {number} depth levels below the value to look at
+ */
+function warnOfLoss(value, depth) {
+  if (typeof value !== 'object' || value === null || (value.toJSON && !ArrayBuffer.isView(value))) return;
+  const type = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (NOT_FOR_JSON.test(type) || ArrayBuffer.isView(value)) {
+    warnOnce(`an appended ${type} is stored as JSON, which doesn't keep it; convert it, or store bytes with the option 'contentType'`);
+  } else if (depth > 0) {
+    for (const inner of Object.values(value)) warnOfLoss(inner, depth - 1);
+  }
+}
+
+/**
+ * @param {unknown} value
+ * @returns {Uint8Array<ArrayBuffer>} a copy
+ */
+function exactBytes(value) {
+  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
+  if (value instanceof ArrayBuffer) return new Uint8Array(value).slice();
+  throw unusable("with 'contentType', a value is a string, an ArrayBuffer or a view of one; append() also takes a Blob");
+}
+
+/**
+ * @param {unknown} value
+ * @param {string} contentType
+ * @returns {string}
+ */
+function envelopeOf(value, contentType) {
+  return JSON.stringify({ content_type: contentType, base64: btoa(Array.from(exactBytes(value), byte => String.fromCharCode(byte)).join('')) });
+}

@@ -1,0 +1,96 @@
+// Reads stored events: the newest ones, or a range.
+import { parse, parsePage } from './messages.js';
+import { refuseUnknown, withoutNulls } from './options.js';
+import { errorOf, unusable } from './problems.js';
+import { addressOf, ask, askForText } from './requests.js';
+import { retrying } from './retries.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'view', 'onGap', 'deadlineMs', 'signal'];
+const PAGE_EVENTS = 1_000;
+/** Further time for a page, which may have 16 MiB and come from object storage. */
+const PAGE_MS = 110_000;
+
+/** @type {typeof Api.tail} */
+export async function tail(stream, n, options) {
+  const { url, token, view, filter, before, signal } = withoutNulls(options);
+  n ??= 10;
+  const address = before
+    ? addressOf(url, stream, 'events', { order: 'desc', before, limit: n, on_gap: 'continue', view, filter })
+    : addressOf(url, stream, 'tail', { n, view, filter });
+  const answer = await ask(address, token, { headers: { Accept: 'application/x-ndjson' }, signal });
+  const lines = (await answer.text()).trimEnd().split('\n').map(parse);
+  const { type, ...end } = lines.pop();
+  if (type !== 'end') throw Object.assign(new Error(end.detail ?? 'the answer was cut off'), type === 'error' && end);
+  if (!before) return { events: lines, ...end };
+  const gaps = lines.reverse().filter(line => line.type === 'gap');
+  return { events: lines.filter(line => !line.type), ...end, complete: end.complete && gaps.length === 0, next: null, gaps };
+}
+
+/**
+ * @param {string} stream
+ * @param {Api.RangeOptions} [given]
+ * @returns {ReturnType<typeof Api.read>}
+ */
+export async function* read(stream, given) {
+  const options = withoutNulls(given);
+  refuseUnknown(options, READ_OPTIONS);
+  const { url, token, after, before, from, to, order, limit = Infinity, filter, view, signal } = options;
+  if (!(limit >= 0)) throw unusable("the option 'limit' must be a number of events, from 0");
+  const onGap = options.onGap ?? (gap => {
+    throw errorOf('gap', `events of '${stream}' are missing (${gap.reason}); the option 'onGap' reads on`, { gap });
+  });
+  const query = { after: after === 'earliest' ? undefined : after, before, from: timeOf(from), to: timeOf(to), order, filter, view };
+  const descends = order === 'desc';
+  for (let left = limit; left > 0;) {
+    const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: Math.min(left, PAGE_EVENTS) });
+    const page = await retrying(async () => wholePage(stream, await askForText(address, token, { waitMs: PAGE_MS, signal })), options);
+    for (const item of inReadingOrder(page, descends)) {
+      signal?.throwIfAborted();
+      if ('reason' in item) {
+        await onGap(item);
+      } else if (!item.finish) {
+        left--;
+        yield item;
+      }
+    }
+    if (!page.next) return;
+    query[descends ? 'before' : 'after'] = page.next;
+  }
+}
+
+/** @param {Date | string | number | undefined} time */
+function timeOf(time) {
+  return time instanceof Date ? time.toISOString() : time;
+}
+
+/** @typedef {{events: Api.TidemarkEvent[], gaps: Omit<Api.Gap, 'earliest'>[], next: string | null}} Page */
+
+/**
+ * @param {string} stream
+ * @param {string} text
+ * @returns {Page} throws if the page lacks events for which it has no gap
+ */
+function wholePage(stream, text) {
+  const page = parsePage(text);
+  if (!page.lacks_newest && (page.next || page.complete)) return page;
+  throw errorOf('unavailable', `a part of stream '${stream}' can't be read now`, { retryable: true });
+}
+
+/**
+ * @param {Page} page
+ * @param {boolean} descends
+ * @returns {(Page['events'][0] | Page['gaps'][0])[]} the events, with each gap before the first event beyond it
+ */
+function inReadingOrder({ events, gaps }, descends) {
+  /** Makes the ids of adopted streams sort as texts too. */
+  const sortable = (/** @type {string | null} */ id) => (id ?? '').split('-').map(part => part.padStart(20, '0')).join();
+  /** @type {ReturnType<typeof inReadingOrder>} */
+  const items = [...events];
+  for (const gap of gaps) {
+    const beyond = items.findIndex(item => 'id' in item && sortable(item.id) > sortable(gap.from) !== descends);
+    items.splice(beyond < 0 ? items.length : beyond, 0, gap);
+  }
+  return items;
+}

@@ -1,0 +1,62 @@
+// When to try again.
+
+const FIRST_PAUSE_MS = 250;
+const LAST_PAUSE_MS = 10_000;
+/** Pause between two looks for a stream that doesn't exist. */
+export const LOOK_MS = 1_000;
+/** The default of the option `deadlineMs`. */
+export const DEADLINE_MS = 30_000;
+
+/**
+ * @param {any} failure of one try: a problem of the server, a status of a proxy, or an error of the network
+ * @returns {boolean} true if a later try can succeed
+ */
+export function mayPass(failure) {
+  return !failure.full && (failure.retryable ?? (!failure.status || [408, 429, 502, 503, 504].includes(failure.status)));
+}
+
+/**
+ * @param {number} failures number of failures before this one
+ * @returns {number} the pause before the next try, which grows, and differs from client to client
+ */
+export function pauseMs(failures) {
+  return Math.min(FIRST_PAUSE_MS * 2 ** failures, LAST_PAUSE_MS) * (0.5 + Math.random() / 2);
+}
+
+/**
+ * @param {number} ms
+ * @param {AbortSignal} [signal] ends the sleep early
+ * @returns {Promise<void>}
+ */
+export function sleep(ms, signal) {
+  return new Promise(resolve => {
+    const wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, ms);
+    signal?.addEventListener('abort', wake);
+  });
+}
+
+/**
+ * Repeats a call that changes nothing, until it succeeds, is refused for good, or is out of time.
+ *
+ * @template T
+ * @param {() => Promise<T>} call
+ * @param {{deadlineMs?: number, signal?: AbortSignal}} options
+ * @returns {Promise<T>}
+ */
+export async function retrying(call, { deadlineMs = DEADLINE_MS, signal }) {
+  const until = Date.now() + deadlineMs;
+  for (let failures = 0; ; failures++) {
+    try {
+      return await call();
+    } catch (failure) {
+      const pause = pauseMs(failures) / 5;
+      if (signal?.aborted || !mayPass(failure) || !(Date.now() + pause < until)) throw failure;
+      await sleep(pause, signal);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// Runs the commands of ClientScenariosIT with tidemark.js. Driver.java describes them.
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
+import { setTimeout as pause } from 'node:timers/promises';
+import * as client from '../../main/resources/web/tidemark.js';
+
+const print = line => console.log(JSON.stringify(line));
+const onGap = () => print({ gap: true });
+
+async function waitAt(gate) {
+  while (gate && !existsSync(gate)) await pause(20);
+}
+
+const commands = {
+  async append({ stream, events, expire_after: expireAfter, if_match: ifMatch, strict, gate, gate_at: gateAt }, server) {
+    const options = { ...server, expireAfter, ifMatch, sameStream: strict, deadlineMs: 60_000 };
+    const calls = [];
+    for (const { data, base64 } of events) {
+      if (calls.length === gateAt) {
+        await Promise.all(calls);
+        print({ waiting: true });
+        await waitAt(gate);
+      }
+      if (base64 === undefined) calls.push(client.append(stream, data, options));
+      else calls.push(client.append(stream, Buffer.from(base64, 'base64'), { ...options, contentType: 'application/octet-stream' }));
+    }
+    await Promise.allSettled(calls);
+    await Promise.all(calls);
+  },
+
+  async finish({ stream }, server) {
+    await client.finish(stream, 'done', server);
+  },
+
+  async tail({ stream, n }, server) {
+    (await client.tail(stream, n, server)).events.filter(event => !event.finish).forEach(print);
+  },
+
+  async read({ stream, after }, server) {
+    for await (const event of client.read(stream, { ...server, after, onGap })) print(event);
+  },
+
+  follow: ({ stream, after, gate, brief }, server) => new Promise((resolve, reject) => {
+    const onState = (state, problem) => state === 'ended' && reject(problem);
+    client.follow(stream, event => {
+      print(brief ? { id: event.id } : event);
+      return waitAt(gate);
+    }, { ...server, after, awaitHandler: true, onGap, onState, onFinish: () => resolve() });
+  }),
+
+  consume({ stream, group, max, gate, stop }, server) {
+    const worker = client.consume(stream, group, event => {
+      print(event);
+      if (stop) worker.close();
+      return waitAt(gate);
+    }, { ...server, max, onGap, onState: () => {} });
+    return worker.done;
+  },
+
+  async list({ prefix }, server) {
+    const names = [];
+    for await (const { stream } of client.listStreams({ ...server, prefix })) names.push(stream);
+    return { names };
+  },
+
+  delete: ({ stream }, server) => client.deleteStream(stream, server),
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const command = JSON.parse(line);
+  try {
+    print({ done: true, ...await commands[command.op](command, { url: command.url, token: () => readFile(command.token_file, 'utf8') }) });
+  } catch (failure) {
+    const isReplaced = failure.problem?.endsWith(':generation_changed') && !failure.status;
+    print({ error: isReplaced ? 'replaced' : `${failure.status}`, message: failure.detail ?? failure.message });
+  }
+}
