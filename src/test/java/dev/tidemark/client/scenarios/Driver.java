@@ -3,6 +3,7 @@ package dev.tidemark.client.scenarios;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.LineProgram;
+import dev.tidemark.support.build.Program;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ final class Driver implements AutoCloseable {
     /** The command of each driver. It throws if a program is missing. */
     static Map<String, Supplier<List<String>>> all() {
         Map<String, Supplier<List<String>>> all = new LinkedHashMap<>();
+        all.put("javascript", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs"));
         return all;
     }
 
