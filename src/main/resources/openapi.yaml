@@ -99,6 +99,7 @@ paths:
                     type: array
                     items: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
@@ -116,6 +117,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Stream'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -141,6 +143,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Stream'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409':
           description: The setting can't change any more (`stripes`, `roll`), or `spread` needs a newer version on all nodes.
@@ -172,6 +175,7 @@ paths:
           description: |
             The stream is gone. A new one of this name has a new generation. The key of an adopted stream stays in Redis as it is.
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -292,6 +296,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Appended'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '403':
           description: |
             A newer epoch of the producer is known, or the token may not write here, or not import events with ids of their own, or the
@@ -402,6 +407,7 @@ paths:
         '204':
           description: An event stream whose `Last-Event-ID` has reached the stream's finish. Browsers don't ask again.
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Gone'}
         '429': {$ref: '#/components/responses/TooMany'}
@@ -446,6 +452,7 @@ paths:
             '*/*':
               schema: {}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Gone'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -492,6 +499,7 @@ paths:
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/EventLine'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -552,6 +560,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Counts'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -572,6 +581,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Seam'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -592,6 +602,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Audit'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -619,6 +630,7 @@ paths:
                   stream: {type: string}
                   watermark: {$ref: '#/components/schemas/EventIdOrNull'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -644,6 +656,7 @@ paths:
         '204':
           description: The entry may be trimmed.
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -666,6 +679,7 @@ paths:
             application/x-ndjson:
               schema: {$ref: '#/components/schemas/VerifyLine'}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '413': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -714,6 +728,7 @@ paths:
                       ignore_groups: {type: array, items: {type: string}}
                       ignore_idle_ms: {type: integer, format: int64, minimum: 0}
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -747,6 +762,7 @@ paths:
         '204':
           description: Nothing is archived behind that event.
         '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
         '409': {$ref: '#/components/responses/Problem'}
         '416': {$ref: '#/components/responses/Problem'}
