@@ -290,7 +290,7 @@ final class StreamWriter {
                 appended.duplicate(),
                 ack,
                 complete,
-                hint,
+                LifetimeHint.after(hint, request.lifetimes(), stream.settings()),
                 Finish.ends(request.events()));
     }
 

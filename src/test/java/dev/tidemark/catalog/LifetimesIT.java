@@ -219,6 +219,21 @@ class LifetimesIT {
     }
 
     @Test
+    void anAppendWhoseLifetimeIsIgnoredGetsAHint() {
+        assertEquals(
+                List.of("", "", "", "the stream keeps finish_after_idle=none", "the stream keeps expire_after=2h"),
+                Stream.of(
+                                "expire_after=2h",
+                                "expire_after=120m&finish_after_idle=none",
+                                "",
+                                "expire_after=2h&finish_after_idle=1s",
+                                "expire_after=1s&finish=done")
+                        .map(query -> post("hinted", query, "1\n").json().getString("hint", ""))
+                        .map(hint -> hint.replaceFirst(",.*", ""))
+                        .toList());
+    }
+
+    @Test
     void lifetimesComeFromTheFirstRuleOrTheCreatingAppend() {
         post("k1", "expire_after=2h", "1\n");
         post("k1", "expire_after=1s", "1\n");
