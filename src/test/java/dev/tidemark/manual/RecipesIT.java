@@ -1,18 +1,14 @@
 package dev.tidemark.manual;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
-import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
-import dev.tidemark.support.proxy.FrontProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -44,33 +40,6 @@ class RecipesIT {
 
     private List<String> output() throws IOException {
         return Files.readAllLines(folder.resolve("out"));
-    }
-
-    private void awaitPayloads(String... expected) {
-        await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertEquals(
-                        List.of(expected),
-                        output().stream()
-                                .map(line -> line.replaceFirst("^EVT\\w{11} ", ""))
-                                .toList()));
-    }
-
-    @Test
-    void pythonAppendsAndFollowsOverAKillOfTheServer() throws Exception {
-        String python = Program.PYTHON.path();
-        assertEquals(201, SERVER.api().append("readings", List.of("1")).status());
-        try (FrontProxy front = new FrontProxy(SERVER::url)) {
-            Process following =
-                    start(front.url(), python, "-c", RECIPES.blocks("python").get(0));
-            try {
-                awaitPayloads("1", "{'celsius': 21.5}");
-                SERVER.killAndRestart();
-                assertEquals(201, SERVER.api().append("readings", List.of("2")).status());
-                awaitPayloads("1", "{'celsius': 21.5}", "2");
-            } finally {
-                following.destroy();
-            }
-        }
     }
 
     @Test

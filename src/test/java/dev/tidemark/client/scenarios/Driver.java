@@ -1,5 +1,6 @@
 package dev.tidemark.client.scenarios;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.LineProgram;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
@@ -52,7 +54,23 @@ final class Driver implements AutoCloseable {
     static Map<String, Supplier<List<String>>> all() {
         Map<String, Supplier<List<String>>> all = new LinkedHashMap<>();
         all.put("javascript", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs"));
+        all.put("python", () -> python("blocking"));
+        all.put("python-async", () -> python("async"));
         return all;
+    }
+
+    private static List<String> python(String kind) {
+        String python = Stream.of(Program.PYTHON.path(), "/usr/bin/python3")
+                .filter(Driver::runsTheClient)
+                .findFirst()
+                .orElseThrow(() -> Program.PYTHON.missing("is older than 3.10, or lacks httpx (python3-httpx)"));
+        return List.of(
+                "env", "PYTHONPATH=src/main/python", python, "-B", "src/test/python/client/scenario_driver.py", kind);
+    }
+
+    private static boolean runsTheClient(String python) {
+        ProcessBuilder probe = new ProcessBuilder("env", python, "-c", "import httpx; from contextlib import aclosing");
+        return assertDoesNotThrow(() -> probe.start().waitFor()) == 0;
     }
 
     /** Begins a command. The fields are names and values in turn. */

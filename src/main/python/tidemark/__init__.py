@@ -1,0 +1,35 @@
+"""Client for Tidemark, a server for event streams that keep their history."""
+
+from ._async_client import AsyncClient
+from ._client import Client
+from ._errors import (
+    AccessDenied,
+    ConditionFailed,
+    GapError,
+    NotFound,
+    Rejection,
+    StreamFinished,
+    StreamReplaced,
+    TidemarkError,
+    Unavailable,
+)
+from ._values import Appended, Event, Gap, Stream, Tail
+
+__all__ = [
+    "AccessDenied",
+    "Appended",
+    "AsyncClient",
+    "Client",
+    "ConditionFailed",
+    "Event",
+    "Gap",
+    "GapError",
+    "NotFound",
+    "Rejection",
+    "Stream",
+    "StreamFinished",
+    "StreamReplaced",
+    "Tail",
+    "TidemarkError",
+    "Unavailable",
+]

@@ -1,0 +1,77 @@
+"""The errors of calls, and how the server's problems map to them."""
+
+from typing import Any, Literal
+
+from ._values import Gap
+
+Stored = Literal["no", "unknown", "yes"]
+
+
+class TidemarkError(Exception):
+    """A call has failed. After an append, `stored` says whether its events are in the stream."""
+
+    def __init__(self, message: str, problem: dict[str, Any] | None = None, *, stored: Stored = "no") -> None:
+        super().__init__(message)
+        self.problem = problem or {}
+        self.stored = stored
+        self.status: int | None = self.problem.get("status")
+        self.kind = _kind(self.problem)
+        self.retryable = isinstance(self, Unavailable)
+
+
+class Unavailable(TidemarkError):
+    """The server is unreachable or busy. The same call can succeed later."""
+
+
+class AccessDenied(TidemarkError):
+    """The token is missing, invalid, or lacks a right."""
+
+
+class NotFound(TidemarkError):
+    """The stream or group doesn't exist, or the token may not read it."""
+
+
+class ConditionFailed(TidemarkError):
+    """The stream doesn't end where `if_match` or `if_empty` demands."""
+
+
+class StreamFinished(TidemarkError):
+    """The stream accepts no more events."""
+
+
+class StreamReplaced(TidemarkError):
+    """The stream has expired or was deleted, and a new one has its name."""
+
+
+class GapError(TidemarkError):
+    """Events are missing. Pass `on_gap` to continue after a gap."""
+
+    gap: Gap
+
+
+class Rejection(Exception):
+    """Raised by a handler for an event that no retry can help. The event becomes a dead letter at once."""
+
+
+_BY_KIND: dict[str | None, type[TidemarkError]] = {
+    "unauthorized": AccessDenied,
+    "forbidden": AccessDenied,
+    "not_found": NotFound,
+    "precondition_failed": ConditionFailed,
+    "finished": StreamFinished,
+    "generation_changed": StreamReplaced,
+}
+
+
+def _kind(problem: dict[str, Any]) -> str | None:
+    # Inside a streamed response, `type` is "error", and `problem` has the URN.
+    return str(problem.get("problem", problem.get("type"))).partition("urn:tidemark:problem:")[2] or None
+
+
+def error_of(problem: dict[str, Any]) -> TidemarkError:
+    """The error for a problem of the server, or for a proxy's bare status."""
+    status = problem.get("status", 500)
+    retryable = problem.get("retryable", status in (408, 429, 502, 503, 504))
+    error = Unavailable if retryable else _BY_KIND.get(_kind(problem), TidemarkError)
+    stored = problem.get("stored", "unknown" if status >= 500 else "no")
+    return error(problem.get("detail", f"the response has status {status}"), problem, stored=stored)

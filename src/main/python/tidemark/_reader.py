@@ -1,0 +1,214 @@
+"""Tails, ranges, subscriptions and lists. Long results come in batches, which the blocking client fetches whole."""
+
+import asyncio
+import math
+import time
+from collections.abc import AsyncGenerator, Callable, Iterator
+from datetime import datetime
+from typing import Literal, TypedDict
+
+from ._callbacks import ran
+from ._connection import Backoff, Connection, Receive, log, retry
+from ._errors import GapError, NotFound, TidemarkError, Unavailable
+from ._values import Event, Finish, Gap, Stream, Tail
+from ._wire import NDJSON, Json, event_of, gap_of, path_of
+
+Batch = list[Event | Gap | Finish]
+OnGap = Callable[[Gap], object] | None
+OnFinish = Callable[[str], object] | None
+View = Literal["live", "sealed"] | None
+
+TAIL_EVENTS_MAX = 10_000
+LOOK_S = 1.0
+
+
+class ReadOptions(TypedDict, total=False):
+    after: str | None
+    before: str | None
+    since: datetime | str | None
+    until: datetime | str | None
+    limit: int | None
+    filter: str | None
+    view: View
+
+
+class FollowOptions(TypedDict, total=False):
+    after: str | None
+    tail: int | None
+    wait: float | None
+    filter: str | None
+    view: View
+
+
+def deliver(batch: Batch, on_gap: OnGap, on_finish: OnFinish) -> Iterator[Event]:
+    """Yields the events, and reports gaps and the finish in their places."""
+    for item in batch:
+        if isinstance(item, Event):
+            yield item
+        elif isinstance(item, Finish):
+            if on_finish:
+                ran(on_finish(item.reason))
+        elif on_gap:
+            ran(on_gap(item))
+        else:
+            error = GapError(f"events are missing: {item}; pass on_gap to continue")
+            error.gap = item
+            raise error
+
+
+async def tail(connection: Connection, stream: str, n: int, filter: str | None) -> Tail:
+    path = path_of(stream, "tail")
+    found = await connection.call("GET", path, n=n, filter=filter)
+    crowded_out = found.get("finished") and len(found["events"]) == n
+    if crowded_out and n < TAIL_EVENTS_MAX:
+        # The finish has taken the place of an event.
+        found, crowded_out = await connection.call("GET", path, n=n + 1, filter=filter), False
+    events = [event_of(message) for message in found["events"] if not message.get("finish")]
+    reason = next((message["data"]["reason"] for message in found["events"] if message.get("finish")), None)
+    complete = found["complete"] and not crowded_out
+    if not complete:
+        log.warning("the tail of stream %r lacks some of the newest %d events", stream, n)
+    return Tail(events, found["cursor"], complete, reason)
+
+
+async def streams(connection: Connection, prefix: str | None) -> AsyncGenerator[list[Stream], None]:
+    after = None
+
+    async def whole_page() -> Json:
+        page = await connection.call("GET", "/v1/streams", prefix=prefix or None, after=after, limit=1000)
+        if page.get("missing_shards"):
+            raise Unavailable(f"the list lacks the streams of the shards {page['missing_shards']}")
+        return page
+
+    while True:
+        page = await retry(whole_page, connection.retry_for)
+        yield [Stream(entry["stream"], entry.get("finished", False), entry) for entry in page["streams"]]
+        if not (after := page["next"]):
+            return
+
+
+class _Place:
+    """A reader's progress, across connections."""
+
+    def __init__(self, after: str | None) -> None:
+        self.after = after
+        self.events = 0
+        self.greeted = False
+        self.ended = False
+        self._gaps: set[Gap] = set()  # since the last event; a new connection may repeat them
+
+    def advance(self, messages: list[Json]) -> Batch:
+        batch: Batch = []
+        for message in messages:
+            match message.get("type", "event"):
+                case "hello":
+                    self.greeted = True
+                    if self.after not in (None, "earliest", "latest"):
+                        continue  # Its cursor may lie after a gap that is still to be reported.
+                    if message.get("complete") is False:
+                        log.warning("the tail of stream %r lacks older matches", message["stream"])
+                case "event" if not message.get("finish"):
+                    batch.append(event_of(message))
+                    self.events += 1
+                    self._gaps.clear()
+                case "event" | "finished":
+                    self.ended = True
+                    return [*batch, Finish(message.get("data", message)["reason"])]
+                case "gap" if (gap := gap_of(message)) not in self._gaps:
+                    self._gaps.add(gap)
+                    batch.append(gap)
+                case "end":
+                    self.ended = message["complete"]
+            self.after = message.get("cursor") or self.after
+        return batch
+
+
+async def read(
+    connection: Connection,
+    stream: str,
+    *,
+    after: str | None = None,
+    before: str | None = None,
+    since: datetime | str | None = None,
+    until: datetime | str | None = None,
+    limit: int | None = None,
+    filter: str | None = None,
+    view: View = None,
+) -> AsyncGenerator[Batch, None]:
+    place = _Place(None if after == "earliest" else after)
+    fixed = {"before": before, "from": since, "to": until, "filter": filter, "view": view, "on_gap": "continue"}
+    backoff = Backoff(connection.retry_for)
+    while place.events != limit:
+        params = fixed | {"after": place.after, "limit": limit and limit - place.events}
+        try:
+            with connection.messages(path_of(stream, "events"), NDJSON, params) as receive:
+                while not place.ended:
+                    if batch := place.advance(await receive()):
+                        yield batch
+                        backoff.reset()
+                return
+        except TidemarkError as error:
+            await backoff.pause(error)
+
+
+async def follow(
+    connection: Connection,
+    stream: str,
+    *,
+    after: str | None = None,
+    tail: int | None = None,
+    wait: float | None = None,
+    filter: str | None = None,
+    view: View = None,
+) -> AsyncGenerator[Batch, None]:
+    wait_s = 60 if wait is None else math.inf if wait is True else wait
+    deadline = time.monotonic() + wait_s
+    place = _Place(after)
+    backoff = Backoff(math.inf)
+    absent: NotFound | None = None
+    tail_asked = tail
+    while not place.ended:
+        start = {"tail": tail} if place.after is None else {"after": place.after}
+        params = {**start, "filter": filter, "view": view, "wait": True if absent else None}
+        try:
+            with connection.messages(path_of(stream, "events"), "text/event-stream", params) as receive:
+                while not place.ended:
+                    messages = await (_in_time(receive, deadline, absent) if absent else receive())
+                    if place.after is None and tail and tail == tail_asked and _lacks_one(tail, messages):
+                        tail += 1
+                        break
+                    if batch := place.advance(messages):
+                        yield batch
+                    if place.greeted:
+                        absent = None
+                    if any(message.get("type") != "hello" for message in messages):
+                        backoff.reset()
+        except NotFound as error:
+            left_s = deadline - time.monotonic()
+            if place.greeted or left_s <= 0 or not is_absent_stream(error):
+                raise
+            if absent:
+                await asyncio.sleep(min(LOOK_S, left_s))  # The server doesn't wait for a reader with a cursor.
+            absent = error
+            if place.after in (None, "latest"):
+                place.after = "earliest"  # All that the stream will have is newer than this call.
+        except TidemarkError as error:
+            await backoff.pause(error)
+
+
+def _lacks_one(tail: int, messages: list[Json]) -> bool:
+    """True if the greeting shows that the finish takes the place of an event in the tail."""
+    return tail < TAIL_EVENTS_MAX and any(message.get("seam", {}).get("finish") for message in messages)
+
+
+async def _in_time(receive: Receive, deadline: float, absent: NotFound) -> list[Json]:
+    try:
+        # After an outage past the deadline, the stream may exist: the server gets a moment to say so.
+        return await asyncio.wait_for(receive(), max(deadline - time.monotonic(), LOOK_S))
+    except asyncio.TimeoutError:
+        raise absent from None
+
+
+def is_absent_stream(error: NotFound) -> bool:
+    """False for the 404 of a wrong URL, which no waiting helps."""
+    return str(error).startswith("there is no stream")

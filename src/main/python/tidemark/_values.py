@@ -1,0 +1,71 @@
+"""The results of calls."""
+
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(frozen=True, slots=True)
+class Event:
+    """One event of a stream."""
+
+    id: str
+    cursor: str
+    """Pass this as `after` to resume after the event."""
+    data: Any
+    """The JSON value, `str` for valid text, and `bytes` for anything else."""
+    content_type: str = "application/json"
+    at: int | None = None
+    """The time of the id, in Unix milliseconds."""
+    time: int | None = None
+    """The time that the writer claimed, in Unix milliseconds."""
+    deliveries: int | None = None
+    """The number of deliveries by a group, including this one."""
+    provisional: bool = False
+    late: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """Events are missing after the id `after`, up to the id `through`. `events` is their number, if known."""
+
+    reason: str
+    after: str | None
+    through: str | None
+    events: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class Finish:
+    """The end of a finished stream."""
+
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Appended:
+    """The events of one call are stored. A finish counts as an event."""
+
+    count: int
+    first: str
+    last: str
+    cursor: str
+
+
+@dataclass(frozen=True, slots=True)
+class Tail:
+    """The newest events, oldest first. Follow after `cursor` to continue."""
+
+    events: list[Event]
+    cursor: str
+    complete: bool
+    """False if some of the events that were asked for are missing."""
+    finish_reason: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class Stream:
+    """An entry of the list of streams. `details` has all fields of the HTTP API."""
+
+    name: str
+    finished: bool
+    details: dict[str, Any]

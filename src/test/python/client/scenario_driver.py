@@ -1,0 +1,108 @@
+"""The driver of ClientScenariosIT for Client, or with the argument `async` for AsyncClient. See Driver.java."""
+
+import asyncio
+import base64
+import inspect
+import json
+import sys
+import threading
+import time
+from pathlib import Path
+
+import tidemark
+
+
+def say(**line):
+    print(json.dumps(line), flush=True)
+
+
+def show(event, brief=False):
+    payload = (
+        {"base64": base64.b64encode(event.data).decode()} if isinstance(event.data, bytes) else {"data": event.data}
+    )
+    say(id=event.id, cursor=event.cursor, deliveries=event.deliveries, **({} if brief else payload))
+
+
+def show_gap(_):
+    say(gap=True)
+
+
+def wait_at(gate):
+    while gate and not Path(gate).exists():
+        time.sleep(0.02)
+
+
+async def result(call):
+    return await call if inspect.isawaitable(call) else call
+
+
+async def items(iterator):
+    if inspect.isasyncgen(iterator):
+        async for item in iterator:
+            yield item
+    else:
+        for item in iterator:
+            yield item
+
+
+async def append(client, command, events):
+    options = {name: command.get(name) for name in ("if_match", "expire_after")}
+    values = [base64.b64decode(event["base64"]) if "base64" in event else event["data"] for event in events]
+    calls = [
+        client.append(command["stream"], value, fail_if_replaced=command.get("strict"), **options) for value in values
+    ]
+    await asyncio.gather(*map(result, calls))
+
+
+async def perform(client, command):
+    stream, gate, stop = command.get("stream"), command.get("gate"), threading.Event()
+
+    def handle(event):
+        show(event)
+        wait_at(gate)
+        if command.get("stop"):
+            stop.set()
+
+    match command["op"]:
+        case "append":
+            gate_at = command.get("gate_at", 0)
+            await append(client, command, command["events"][:gate_at])
+            if gate:
+                say(waiting=True)
+                await asyncio.to_thread(wait_at, gate)
+            await append(client, command, command["events"][gate_at:])
+        case "finish" | "delete" as op:
+            await result(getattr(client, op)(stream))
+        case "tail":
+            for event in (await result(client.tail(stream, command["n"]))).events:
+                show(event)
+        case "read" | "follow" as op:
+            async for event in items(getattr(client, op)(stream, after=command.get("after"), on_gap=show_gap)):
+                show(event, command.get("brief"))
+                if gate:
+                    await asyncio.to_thread(wait_at, gate)
+        case "consume":
+            await result(
+                client.consume(stream, command["group"], handle, max=command["max"], stop=stop, on_gap=show_gap)
+            )
+        case "list":
+            return {"names": [listed.name async for listed in items(client.streams(command["prefix"]))]}
+    return {}
+
+
+async def run(command):
+    is_async = sys.argv[1:] == ["async"]
+    kind = tidemark.AsyncClient if is_async else tidemark.Client
+    client = kind(command["url"], token=Path(command["token_file"]).read_text)
+    try:
+        say(done=True, **await perform(client, command))
+    except tidemark.StreamReplaced as error:
+        say(error="replaced", message=str(error))
+    except Exception as error:
+        say(error=str(getattr(error, "status", None)), message=repr(error))
+    await result(client.aclose() if is_async else client.close())
+
+
+if __name__ == "__main__":
+    for line in sys.stdin:
+        asyncio.run(run(json.loads(line)))
