@@ -56,6 +56,7 @@ final class Driver implements AutoCloseable {
         all.put("javascript", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs"));
         all.put("python", () -> python("blocking"));
         all.put("python-async", () -> python("async"));
+        all.put("java", JavaDriver::launch);
         return all;
     }
 

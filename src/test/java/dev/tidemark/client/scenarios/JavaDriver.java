@@ -1,0 +1,222 @@
+package dev.tidemark.client.scenarios;
+
+import dev.tidemark.client.Consume;
+import dev.tidemark.client.Event;
+import dev.tidemark.client.EventReader;
+import dev.tidemark.client.Expect;
+import dev.tidemark.client.Follow;
+import dev.tidemark.client.Gap;
+import dev.tidemark.client.Handler;
+import dev.tidemark.client.ListedStream;
+import dev.tidemark.client.NewEvent;
+import dev.tidemark.client.Producer;
+import dev.tidemark.client.ReadRange;
+import dev.tidemark.client.Subscriber;
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.Worker;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.TestJvms;
+import io.vertx.core.json.Json;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.awaitility.Awaitility;
+
+/** Runs the commands of a {@link Driver} with the Java client's public API. Knows no scenario, and checks nothing. */
+public final class JavaDriver {
+    private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+
+    private final JsonObject command;
+    private final String stream;
+    private final TidemarkClient client;
+
+    private JavaDriver(JsonObject command) {
+        this.command = command;
+        stream = command.getString("stream");
+        client = TidemarkClient.builder(command.getString("url"))
+                .token(this::token)
+                .deadline(Duration.ofSeconds(60))
+                .build();
+    }
+
+    /** The heap is small, so that a client which buffers for a slow reader fails. */
+    static List<String> launch() {
+        return List.of(
+                ServerProcess.java(),
+                TestJvms.FIRST_COMPILER,
+                "-XX:+UseSerialGC",
+                "-Xmx32m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                JavaDriver.class.getName());
+    }
+
+    public static void main(String[] args) {
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+                .lines()
+                .forEach(line -> {
+                    try {
+                        OUT.println(new JavaDriver(new JsonObject(line)).run());
+                    } catch (RuntimeException e) {
+                        OUT.println(JsonObject.of(
+                                "error",
+                                kind(e instanceof CompletionException ? e.getCause() : e),
+                                "message",
+                                e.toString()));
+                    }
+                });
+    }
+
+    private static String kind(Throwable failure) {
+        if (failure instanceof TidemarkException refused) {
+            return refused.type().equals(TidemarkException.RECREATED) ? "replaced" : String.valueOf(refused.status());
+        }
+        return "other";
+    }
+
+    private String token() {
+        try {
+            return Files.readString(Path.of(command.getString("token_file"))).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private JsonObject run() {
+        JsonObject done = JsonObject.of("done", true);
+        switch (command.getString("op")) {
+            case "append" -> append();
+            case "finish" -> client.producer(stream).finish("done");
+            case "tail" -> client.tail(stream, command.getInteger("n")).events().forEach(this::print);
+            case "read" -> read();
+            case "follow" -> follow();
+            case "consume" -> consume();
+            case "list" ->
+                done.put(
+                        "names",
+                        client.streams(command.getString("prefix"))
+                                .map(ListedStream::name)
+                                .toList());
+            case "delete" -> client.delete(stream);
+            default -> throw new IllegalArgumentException(command.getString("op"));
+        }
+        return done;
+    }
+
+    private void append() {
+        Producer producer = client.producer(stream);
+        if (command.containsKey("expire_after")) {
+            producer = producer.expireAfter(Duration.parse("PT" + command.getString("expire_after")));
+        }
+        if (command.getBoolean("strict", false)) {
+            producer = producer.failIfRecreated();
+        }
+        Expect expect =
+                command.containsKey("if_match") ? Expect.last(command.getString("if_match")) : Expect.anything();
+        JsonArray events = command.getJsonArray("events");
+        for (int i = 0; i < events.size(); i++) {
+            if (i == command.getInteger("gate_at", -1)) {
+                OUT.println(JsonObject.of("waiting", true));
+                waitAtGate();
+            }
+            producer.append(event(events.getJsonObject(i)), expect);
+        }
+    }
+
+    private static NewEvent event(JsonObject payload) {
+        return payload.containsKey("base64")
+                ? NewEvent.bytes("application/octet-stream", Base64.getDecoder().decode(payload.getString("base64")))
+                : NewEvent.json(Json.encode(payload.getValue("data")));
+    }
+
+    private void read() {
+        ReadRange range =
+                ReadRange.all().parameter("after", command.getString("after")).takingGaps(gap -> printGap());
+        try (EventReader events = client.read(stream, range)) {
+            events.forEachRemaining(this::print);
+        }
+    }
+
+    private void follow() {
+        client.subscribe(stream, Follow.after(command.getString("after")), new Subscriber() {
+                    @Override
+                    public void event(Event event) {
+                        print(event);
+                        waitAtGate();
+                    }
+
+                    @Override
+                    public void gap(Gap gap) {
+                        printGap();
+                    }
+                })
+                .done()
+                .join();
+    }
+
+    private void consume() {
+        CompletableFuture<Worker> worker = new CompletableFuture<>();
+        Handler handler = new Handler() {
+            @Override
+            public void handle(Event event) {
+                print(event);
+                if (command.getBoolean("stop", false)) {
+                    worker.join().close();
+                }
+                waitAtGate();
+            }
+
+            @Override
+            public void gap(Gap gap) {
+                printGap();
+            }
+        };
+        worker.complete(client.consume(
+                stream, command.getString("group"), Consume.defaults().max(command.getInteger("max")), handler));
+        worker.join().done().join();
+    }
+
+    private void print(Event event) {
+        if (event.isFinish()) {
+            return;
+        }
+        JsonObject line = JsonObject.of("id", event.id());
+        if (!command.getBoolean("brief", false)) {
+            boolean isJson = event.contentType().equals("application/json");
+            line.put("cursor", event.cursor())
+                    .put(
+                            isJson ? "data" : "base64",
+                            isJson
+                                    ? Json.decodeValue(event.text())
+                                    : Base64.getEncoder().encodeToString(event.payload()));
+        }
+        OUT.println(event.deliveries() == 0 ? line : line.put("deliveries", event.deliveries()));
+    }
+
+    private static void printGap() {
+        OUT.println(JsonObject.of("gap", true));
+    }
+
+    private void waitAtGate() {
+        String gate = command.getString("gate");
+        if (gate != null && !Files.exists(Path.of(gate))) {
+            Awaitility.await()
+                    .pollInterval(Duration.ofMillis(20))
+                    .atMost(Duration.ofMinutes(5))
+                    .until(() -> Files.exists(Path.of(gate)));
+        }
+    }
+}
