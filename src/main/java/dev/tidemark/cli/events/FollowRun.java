@@ -162,7 +162,10 @@ final class FollowRun implements Subscriber {
         if (!everConnected && !why.type().startsWith(TIDEMARKS)) {
             throw notThere(why);
         }
-        noteLoss(why.status() > 0 ? said(why) : why.detail());
+        // The renewal of a token is no news. If the new one is refused too, the run ends and says so.
+        if (why.status() != 401) {
+            noteLoss(why.status() > 0 ? said(why) : why.detail());
+        }
     }
 
     private void noteLoss(String reason) {
