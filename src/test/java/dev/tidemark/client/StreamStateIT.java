@@ -67,6 +67,17 @@ class StreamStateIT {
     }
 
     @Test
+    void aWriterWarnsOnceOfALifetimeThatItsStreamLacks() {
+        List<String> warnings = new ArrayList<>();
+        Producer producer = tidemark.producer("lasting").onWarning(warnings::add);
+        producer.append(ONE);
+        producer.expireAfter(Duration.ofHours(1)).append(ONE);
+        producer.append(ONE);
+        assertEquals(1, warnings.size());
+        assertTrue(warnings.get(0).contains("expire_after=none"), warnings::toString);
+    }
+
+    @Test
     void aStrictWriterToleratesOtherWritersAndCreatesNoNewStream() {
         for (int stripes : List.of(1, 2)) {
             String stream = "strict/" + stripes;
