@@ -73,8 +73,11 @@ record NewerRedisCommands(RespSocket client, String key) {
         expect("EXPIRE K 0 NX", ":0|");
         expect("EXPIRE K 2500 LT", ":0|");
         expect("PEXPIRE K 2500000 XX GT", ":1|");
+        expect("EXPIRETIME K", ":\\d{10}|");
+        expect("PEXPIRETIME K", ":\\d{13}|");
         expect("PTTL K", ":2\\d{6}|");
         expect("PERSIST K", ":1|");
+        expect("EXPIRETIME K", ":-1|");
         expect("PTTL K", ":-1|");
         expect("EXPIRE absent 5", ":0|");
         expect("TTL absent", ":-2|");

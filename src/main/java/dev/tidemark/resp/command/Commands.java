@@ -91,6 +91,20 @@ public final class Commands {
                 "Returns the milliseconds until a stream expires.",
                 Keys.ONE,
                 answer -> keys.timeToLive(answer, 1)));
+        add(Command.of(
+                "expiretime",
+                2,
+                group,
+                "Returns the Unix second at which a stream expires.",
+                Keys.ONE,
+                answer -> keys.expireTime(answer, 1_000)));
+        add(Command.of(
+                "pexpiretime",
+                2,
+                group,
+                "Returns the Unix millisecond at which a stream expires.",
+                Keys.ONE,
+                answer -> keys.expireTime(answer, 1)));
         add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, keys::scan));
         add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, keys::keys));
         String server = "server";

@@ -61,13 +61,22 @@ final class KeyCommands {
 
     /** {@code TTL} and {@code PTTL}: -1 for a key that never expires, -2 for none. */
     Future<Void> timeToLive(Answer answer, long unitMs) {
+        return expiry(answer, unitMs, 0);
+    }
+
+    /** {@code EXPIRETIME} and {@code PEXPIRETIME}: the same as a Unix time. */
+    Future<Void> expireTime(Answer answer, long unitMs) {
+        return expiry(answer, unitMs, ports.clock().wallMs());
+    }
+
+    private Future<Void> expiry(Answer answer, long unitMs, long fromMs) {
         StreamName name = answer.client.stream(answer.request.word(1));
         Future<Long> left = name == null
                 ? Future.succeededFuture(-2L)
                 : ports.keyspace()
                         .names()
                         .expiresInMs(name)
-                        .map(ms -> ms == Units.NONE ? -1 : (ms + unitMs / 2) / unitMs);
+                        .map(ms -> ms == Units.NONE ? -1 : (fromMs + ms + unitMs / 2) / unitMs);
         return answer.with(CommandPorts.orIfAbsent(left, -2L), answer.out::number);
     }
 
