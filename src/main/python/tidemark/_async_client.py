@@ -82,9 +82,9 @@ class AsyncClient:
             for stream in page:
                 yield stream
 
-    async def delete(self, stream: str) -> None:
-        """Deletes a stream with its groups, if it exists."""
-        await self._writer.delete(stream)
+    async def delete(self, stream: str) -> bool:
+        """Deletes a stream with its groups. Returns False if the last try found none."""
+        return await self._writer.delete(stream)
 
     async def aclose(self) -> None:
         """Waits for the appends under way, and closes the connections."""

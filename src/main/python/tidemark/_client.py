@@ -85,9 +85,9 @@ class Client:
         for page in iterate(_reader.streams(self._writer.connection, prefix)):
             yield from page
 
-    def delete(self, stream: str) -> None:
-        """Deletes a stream with its groups, if it exists."""
-        run(self._writer.delete(stream))
+    def delete(self, stream: str) -> bool:
+        """Deletes a stream with its groups. Returns False if the last try found none."""
+        return run(self._writer.delete(stream))
 
     def close(self) -> None:
         """Waits for the appends under way, and closes the connections."""

@@ -1,7 +1,9 @@
 """Requests to one server: tokens, failures and retries."""
 
 import asyncio
+import functools
 import logging
+import math
 import os
 import random
 import re
@@ -93,8 +95,9 @@ class Connection:
         self._token = _checked(token) if token and not callable(token) else None
         self._renewing = asyncio.Lock()
         self._reading: set[asyncio.Task[None]] = set()
+        # Parsing a URL is a tenth of the work of a request.
+        self._url_of = functools.lru_cache(lambda path: httpx.URL(url.rstrip("/") + path))
         self._http = httpx.AsyncClient(
-            base_url=url,
             verify=verify,
             timeout=httpx.Timeout(SILENCE_S, connect=CONNECT_S),
             limits=httpx.Limits(max_connections=None, max_keepalive_connections=None),
@@ -130,6 +133,7 @@ class Connection:
 
         def ended(task: asyncio.Task[None]) -> None:
             self._reading.discard(task)
+            anchor.cancel()
             failure = TidemarkError("the client is closed") if task.cancelled() else task.exception()
             arrived.put_nowait(failure or Unavailable("the response was cut off"))
 
@@ -142,6 +146,8 @@ class Connection:
 
         reading = asyncio.create_task(self._read(path, accept, params, arrived))
         self._reading.add(reading)
+        # The loop holds tasks weakly. Without this, a program that exits in mid-read would print a destroyed task.
+        anchor = reading.get_loop().call_later(math.inf, reading.cancel)
         reading.add_done_callback(ended)
         try:
             yield receive
@@ -166,8 +172,10 @@ class Connection:
                 await into.join()
 
     @asynccontextmanager
-    async def _open(self, method: str, path: str, **fields: Any) -> AsyncIterator[httpx.Response]:
-        request = self._http.build_request(method, path, **fields)
+    async def _open(
+        self, method: str, path: str, params: Json | None = None, **fields: Any
+    ) -> AsyncIterator[httpx.Response]:
+        request = self._http.build_request(method, self._url_of(path), params=params or None, **fields)
         try:
             token = self._token or await self._token_after(None)
             response = await self._send(request, token)

@@ -75,3 +75,8 @@ def error_of(problem: dict[str, Any]) -> TidemarkError:
     error = Unavailable if retryable else _BY_KIND.get(_kind(problem), TidemarkError)
     stored = problem.get("stored", "unknown" if status >= 500 else "no")
     return error(problem.get("detail", f"the response has status {status}"), problem, stored=stored)
+
+
+def is_absent_stream(error: NotFound) -> bool:
+    """False for the 404 of a wrong URL."""
+    return str(error).startswith("there is no stream")

@@ -9,7 +9,7 @@ from typing import Literal, TypedDict
 
 from ._callbacks import ran
 from ._connection import Backoff, Connection, Receive, log, retry
-from ._errors import GapError, NotFound, TidemarkError, Unavailable
+from ._errors import GapError, NotFound, TidemarkError, Unavailable, is_absent_stream
 from ._values import Event, Finish, Gap, Stream, Tail
 from ._wire import NDJSON, Json, event_of, gap_of, path_of
 
@@ -207,8 +207,3 @@ async def _in_time(receive: Receive, deadline: float, absent: NotFound) -> list[
         return await asyncio.wait_for(receive(), max(deadline - time.monotonic(), LOOK_S))
     except asyncio.TimeoutError:
         raise absent from None
-
-
-def is_absent_stream(error: NotFound) -> bool:
-    """False for the 404 of a wrong URL, which no waiting helps."""
-    return str(error).startswith("there is no stream")

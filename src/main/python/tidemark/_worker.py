@@ -10,8 +10,8 @@ from typing import Protocol, TypedDict, TypeVar
 
 from ._callbacks import NotRun, check_handler, invoke
 from ._connection import Connection, cancel, log, retry
-from ._errors import NotFound, Rejection, TidemarkError
-from ._reader import LOOK_S, OnGap, is_absent_stream
+from ._errors import NotFound, Rejection, TidemarkError, is_absent_stream
+from ._reader import LOOK_S, OnGap
 from ._values import Event
 from ._wire import Json, event_of, gap_of, path_of, reason_of, written
 
@@ -180,6 +180,8 @@ class Worker:
                 if error.problem.get("parameter") not in ("reason", "rest_untried"):
                     raise
                 await self._post(verb, ids=fields["ids"])  # An older server.
+                if fields.get("rest_untried"):
+                    await self._release_held()
             self._failed = None
 
     async def _acknowledge(self) -> None:

@@ -6,13 +6,12 @@ import time
 import uuid
 from collections import OrderedDict, deque
 from collections.abc import Awaitable, Coroutine, Iterable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any, TypedDict
 
 from ._connection import Backoff, Connection, log
-from ._errors import NotFound, StreamReplaced, TidemarkError, Unavailable
+from ._errors import NotFound, StreamReplaced, TidemarkError, Unavailable, is_absent_stream
 from ._values import Appended
 from ._wire import BYTES, Json, cursor_at, encode, generation_of, is_final, path_of, written
 
@@ -125,12 +124,18 @@ class Writer:
     async def store(self, append: Append) -> Appended:
         return await self._enqueue(append)
 
-    async def delete(self, stream: str) -> None:
+    async def delete(self, stream: str) -> bool:
         if stream in self._busy:
             await asyncio.wait([self._busy[stream][1]])
-        with suppress(NotFound):
+        existed = True
+        try:
             await self.connection.call("DELETE", path_of(stream))
+        except NotFound as error:
+            if not is_absent_stream(error):
+                raise
+            existed = False
         self._idle.pop(stream, None)
+        return existed
 
     async def close(self) -> None:
         """Waits for all appends, and closes the connection."""

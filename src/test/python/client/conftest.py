@@ -20,7 +20,7 @@ def root():
 
 @pytest.fixture(scope="session")
 def url(root, tmp_path_factory):
-    jar = os.environ.get("TIDEMARK_JAR", root / "target/tidemark.jar")
+    jar = os.environ.get("SERVER_JAR", root / "target/tidemark.jar")
     java = ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-jar", jar]
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]

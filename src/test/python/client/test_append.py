@@ -143,3 +143,10 @@ threading.Thread(target=lambda: threading.main_thread().join() or client.append(
 """
     subprocess.run([sys.executable, "-c", program], check=True)
     assert payloads(client, stream) == [1]
+
+
+def test_delete_tells_an_absent_stream_from_a_wrong_url(url, client, stream):
+    client.append(stream, 1)
+    with tidemark.Client(url + "/wrong") as astray, pytest.raises(tidemark.NotFound):
+        astray.delete(stream)
+    assert [client.delete(stream), client.delete(stream)] == [True, False]

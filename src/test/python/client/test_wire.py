@@ -1,4 +1,4 @@
-"""Properties of the parsers, from seeds. TIDEMARK_SEEDS sets their number."""
+"""Properties of the parsers, from seeds. SEEDS sets their number."""
 
 import json
 import os
@@ -10,7 +10,7 @@ import pytest
 
 from tidemark import TidemarkError, _wire
 
-SEEDS = range(int(os.environ.get("TIDEMARK_SEEDS", "300")))
+SEEDS = range(int(os.environ.get("SEEDS", "300")))
 PIECES = ["a", "data:", "\n", "\r", "\u2028", "\x85", "\0", '"', "\\", "潮", "🌊", "\ud83c", "\u202e", "{", "}", "1"]
 
 
