@@ -2,6 +2,7 @@
 
 import base64
 import json
+import secrets
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 from decimal import Decimal
@@ -45,7 +46,15 @@ def encode(values: Sequence[object], content_type: str | None) -> tuple[str, byt
     plain = content_type is None and not any(isinstance(value, BYTES) for value in values)
     lines = values if plain else [_envelope(value, content_type) for value in values]
     # Half a surrogate pair becomes its JSON escape.
-    return NDJSON if plain else ENVELOPES, "\n".join(map(_json, lines)).encode(errors="backslashreplace")
+    return NDJSON if plain else ENVELOPES, _lines(lines).encode(errors="backslashreplace")
+
+
+def _lines(values: Sequence[object]) -> str:
+    # One array takes half the time of encoding each value. A mark that no payload can know stands for the line ends.
+    mark = secrets.token_urlsafe(16)
+    marked: list[object] = [mark] * (2 * len(values) - 1)
+    marked[::2] = values
+    return _json(marked)[1:-1].replace(f',"{mark}",', "\n")
 
 
 def _envelope(value: object, content_type: str | None) -> Json:
