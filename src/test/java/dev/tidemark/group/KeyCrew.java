@@ -13,11 +13,14 @@ import dev.tidemark.support.client.GroupCaller;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -45,7 +48,7 @@ final class KeyCrew implements AutoCloseable {
     private final Map<String, Position> newest = new HashMap<>();
     private final Set<Position> handled = new HashSet<>();
     private final List<String> findings = new ArrayList<>();
-    private final Set<String> busy = new HashSet<>();
+    private final Map<String, String> unemployed = new HashMap<>();
     private final Random random = new Random(1);
     private int kills;
 
@@ -53,6 +56,7 @@ final class KeyCrew implements AutoCloseable {
         this.address = address;
         for (int i = 0; i < WORKERS; i++) {
             String name = List.of("http", "socket", "redis").get(i % 3) + i;
+            unemployed.put(name, "none");
             threads.add(new Thread(() -> work(name), name));
         }
         threads.forEach(Thread::start);
@@ -67,8 +71,9 @@ final class KeyCrew implements AutoCloseable {
         return kills;
     }
 
-    synchronized boolean haveAllWorked() {
-        return busy.size() == WORKERS;
+    /** The workers that have handled no event, each with its last failure. */
+    synchronized Map<String, String> unemployed() {
+        return Map.copyOf(unemployed);
     }
 
     /**
@@ -84,7 +89,7 @@ final class KeyCrew implements AutoCloseable {
         if (before != null && before.isAfter(id)) {
             findings.add(origin + ": " + id + " comes after " + before);
         }
-        busy.add(Thread.currentThread().getName());
+        unemployed.remove(Thread.currentThread().getName());
         if (handled.add(id) && handled.size() % 2_100 == 0) {
             kills++;
             throw new IOException("killed");
@@ -108,6 +113,9 @@ final class KeyCrew implements AutoCloseable {
                     default -> overRedis(name + "-" + life);
                 }
             } catch (IOException | RuntimeException | AssertionError unreachable) {
+                synchronized (this) {
+                    unemployed.replace(name, unreachable.toString());
+                }
                 Waiting.ms(100);
             }
         }
@@ -130,12 +138,14 @@ final class KeyCrew implements AutoCloseable {
     }
 
     private void overWebSocket(String name) throws IOException {
-        try (ConsumerSocket socket =
-                new ConsumerSocket(address.get().group(), "max=10&heartbeat=1s&consumer=" + name)) {
+        // An event is taken no earlier than its place in the socket became free.
+        Queue<Long> freedNs = new ArrayDeque<>(Collections.nCopies(10, System.nanoTime()));
+        try (ConsumerSocket socket = new ConsumerSocket(address.get().group(), "max=10&heartbeat=1&consumer=" + name)) {
             while (!closed) {
-                long askedNs = System.nanoTime();
                 JsonObject message = socket.raw.message();
                 if (message.getString("type").equals("event")) {
+                    long askedNs = freedNs.remove();
+                    freedNs.add(System.nanoTime());
                     socket.send("{'ids':" + ids(List.of(message))
                             + (handle(message, askedNs) ? ",'type':'ack'}" : ",'type':'release','delay':'5ms'}"));
                 }

@@ -158,7 +158,8 @@ class OrderKeyIT {
             soon.until(() -> crew.handled() == EVENTS);
             at.get().group().await("acknowledged", EVENTS);
             assertEquals(List.of(EVENTS, 0, 0), at.get().group().counts());
-            assertTrue(crew.haveAllWorked() && crew.kills() > 0);
+            assertEquals(Map.of(), crew.unemployed());
+            assertTrue(crew.kills() > 0);
             next.assertCleanLog();
             System.out.printf("OrderKeyIT: %d flights in order, %d kills of workers%n", crew.handled(), crew.kills());
         }

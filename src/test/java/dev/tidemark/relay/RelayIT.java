@@ -171,7 +171,10 @@ class RelayIT {
                     .atMost(Duration.ofSeconds(60))
                     .pollDelay(Duration.ZERO)
                     .pollInSameThread()
-                    .until(() -> node.send(request).status(), status -> status / 100 == 2);
+                    .untilAsserted(() -> {
+                        Api.Answer answer = node.send(request);
+                        assertEquals(2, answer.status() / 100, answer.text());
+                    });
         }
         appended += BATCH;
     }

@@ -612,6 +612,6 @@ class GroupRoutesIT {
         Awaitility.await()
                 .until(() -> api().get("/metrics")
                         .text()
-                        .contains("tidemark_group_oldest_pending_seconds{stream=\"leaving\""));
+                        .contains("tidemark_group_oldest_pending_seconds{group=\"g\",stream=\"leaving\"}"));
     }
 }

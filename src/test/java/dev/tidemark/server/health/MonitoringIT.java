@@ -132,13 +132,18 @@ class MonitoringIT {
                         .replace("$instance", ".+"));
             }
         }
-        Map<String, List<Map<String, List<Map<String, Object>>>>> alerts = new Yaml().load(Files.readString(ALERTS));
-        for (Map<String, Object> rule : alerts.get("groups").get(0).get("rules")) {
+        for (Map<String, Object> rule : alerts().get(0).get("rules")) {
             String expression = String.valueOf(rule.get("expr"));
             assertTrue(COMPARISON.matcher(expression).find(), expression);
             expressions.add(COMPARISON.matcher(expression).replaceFirst(""));
         }
         return expressions;
+    }
+
+    /** The groups of rules. The first is for every server. */
+    private static List<Map<String, List<Map<String, Object>>>> alerts() throws IOException {
+        Map<String, List<Map<String, List<Map<String, Object>>>>> file = new Yaml().load(Files.readString(ALERTS));
+        return file.get("groups");
     }
 
     @Test
@@ -148,7 +153,9 @@ class MonitoringIT {
         Files.writeString(metrics, SERVER.api().get("/metrics").text());
         assertEquals("", check(new ProcessBuilder(promtool, "check", "metrics").redirectInput(metrics.toFile())));
         String rules = check(new ProcessBuilder(promtool, "check", "rules", ALERTS.toString()));
-        assertTrue(rules.contains("SUCCESS: 11 rules found"), rules);
+        int count =
+                alerts().stream().mapToInt(group -> group.get("rules").size()).sum();
+        assertTrue(rules.contains("SUCCESS: " + count + " rules found"), rules);
     }
 
     private static String check(ProcessBuilder command) throws Exception {
