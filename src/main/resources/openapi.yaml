@@ -419,6 +419,78 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/events:
+    post:
+      operationId: append_many
+      tags: [events]
+      summary: Append to many streams
+      description: |
+        Each line is an envelope that names its `stream`. The lines of one stream are a part: one append, in their order, all or
+        nothing. Parts are independent of each other. At most 1,000 streams are allowed, and 2 MiB of lines and 10,000 events for one.
+
+        The whole request is checked first; a refusal then names the `line`, and stores nothing. Success means that all parts are
+        stored. If some failed, the problem has `streams` with the outcome of each part.
+
+        For exactly-once, send a `Producer-Id`, raise `Producer-Epoch` with each request, and have one request under way. A retry may
+        have all parts, or only those that failed.
+      parameters:
+        - name: finish_after_idle
+          in: query
+          description: The setting of that name, for the streams that this request creates.
+          schema: {type: string, examples: [5m]}
+        - name: expire_after
+          in: query
+          description: The setting of that name, for the streams that this request creates.
+          schema: {type: string, examples: [24h]}
+        - name: Content-Encoding
+          in: header
+          schema: {type: string, enum: [gzip, x-gzip, identity]}
+        - name: Event-Time
+          in: header
+          description: The time that the events claim, as RFC 3339 or Unix time. An envelope's own time goes before.
+          schema: {type: string}
+        - name: Producer-Id
+          in: header
+          schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[ -~]+$'}
+        - name: Producer-Epoch
+          in: header
+          description: Rises with each request, and stays the same in a retry.
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+        - name: Producer-Seq
+          in: header
+          description: Always 0.
+          schema: {type: integer, format: int64, minimum: 0, maximum: 0}
+      requestBody:
+        required: true
+        content:
+          application/vnd.tidemark.events+ndjson:
+            schema: {$ref: '#/components/schemas/StreamEnvelope'}
+      responses:
+        '200':
+          description: All parts were stored before.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AppendedMany'}
+        '201':
+          description: All parts are stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AppendedMany'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '409':
+          description: Some parts failed, and none of these is retryable. `streams` has the outcome of each part.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '422': {$ref: '#/components/responses/Problem'}
+        '429': {$ref: '#/components/responses/TooMany'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/events/{id}:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -1700,6 +1772,70 @@ components:
           type: array
           items: {$ref: '#/components/schemas/EventId'}
 
+    AppendedMany:
+      type: object
+      required: [streams]
+      additionalProperties: false
+      properties:
+        streams:
+          description: One for each stream, in the order of their first lines.
+          type: array
+          items: {$ref: '#/components/schemas/Appended'}
+
+    PartOutcome:
+      description: The outcome for one stream. It has `problem`, or else the fields of `Appended`.
+      type: object
+      required: [stream]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        problem: {$ref: '#/components/schemas/PartProblem'}
+        count: {type: integer, format: int64, minimum: 1}
+        first: {$ref: '#/components/schemas/EventId'}
+        last: {$ref: '#/components/schemas/EventId'}
+        cursor: {$ref: '#/components/schemas/Cursor'}
+        duplicate: {type: boolean}
+        finished: {$ref: '#/components/schemas/Finished'}
+        ack: {type: string, enum: [live]}
+        hint: {type: string}
+
+    PartProblem:
+      description: The problem that an append to this stream alone would get. It may have further fields of `Problem`.
+      type: object
+      required: [type, title, status, detail, retryable, stored]
+      properties:
+        type: {type: string, pattern: '^urn:tidemark:problem:[a-z_]+$'}
+        title: {type: string}
+        status: {type: integer, format: int64}
+        detail: {type: string}
+        retryable: {type: boolean}
+        stored: {type: string, enum: ['no', unknown]}
+
+    StreamEnvelope:
+      description: An event with its stream and its attributes, on one line.
+      type: object
+      required: [stream]
+      additionalProperties: false
+      if: {type: object}
+      then:
+        oneOf:
+          - required: [data]
+          - required: [text]
+          - required: [base64]
+          - required: [finish]
+      properties:
+        stream: {type: string}
+        data:
+          description: Any JSON.
+        finish: {type: string, description: Finishes the stream with this reason. Only in the last envelope of that stream.}
+        text: {type: string}
+        base64: {type: string}
+        time:
+          description: The time that the event claims, as RFC 3339 or Unix time.
+          type: [string, integer, number, 'null']
+          format: int64
+        content_type: {type: string}
+
     Envelope:
       description: An event with its attributes, on one line.
       type: object
@@ -2423,6 +2559,10 @@ components:
           description: State of the events of a failed append.
           type: string
           enum: ['no', unknown]
+        streams:
+          description: The outcome for each stream of `POST /v1/events`, in the order of their first lines. Missing if no part was begun.
+          type: array
+          items: {$ref: '#/components/schemas/PartOutcome'}
         parameter:
           description: The query parameter, header or setting that is wrong.
           type: string

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Ingest;
+import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.spread.Spread;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Backend(
         Ingest ingest,
+        ManyAppends many,
         Reads reads,
         FoldRequests folds,
         Groups groups,

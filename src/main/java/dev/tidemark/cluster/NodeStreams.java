@@ -10,6 +10,7 @@ import dev.tidemark.group.GroupOverview;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Ingest;
+import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.StreamInfo;
 import dev.tidemark.read.PositionRange;
@@ -108,6 +109,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     @Override
     public Future<List<Position>> store(ReadyEvents events) {
         return call(events.stream(), shard -> shard.ingest().store(events));
+    }
+
+    @Override
+    public Future<AppendResult> storePart(Part part) {
+        return call(part.stream(), shard -> shard.ingest().storePart(part));
     }
 
     @Override

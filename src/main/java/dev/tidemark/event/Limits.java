@@ -17,6 +17,13 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
 
     public static final int SLICE_BYTES_MAX = 8 << 20;
 
+    /** Most streams in one request for many. */
+    public static final int PARTS_MAX = 1_000;
+    /** Most bytes of one stream's lines in such a request. With {@link #PART_EVENTS_MAX}, a part fits a call between nodes. */
+    public static final int PART_BYTES_MAX = 2 << 20;
+
+    public static final int PART_EVENTS_MAX = 10_000;
+
     public static final int TAIL_DEFAULT = 10;
     public static final int TAIL_MAX = 10_000;
     public static final int READ_DEFAULT = 1_000;

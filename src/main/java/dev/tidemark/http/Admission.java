@@ -218,7 +218,8 @@ final class Admission {
         headers.set("access-control-allow-origin", origin);
         headers.set("access-control-expose-headers", EXPOSED_HEADERS);
         headers.set(HttpHeaders.VARY, "Origin");
-        if (exchange.target.isBelowStream("/events") && !exchange.onlyReads()) {
+        if ((exchange.target.isBelowStream("/events") || exchange.target.path().equals(ManyRoute.PATH))
+                && !exchange.onlyReads()) {
             // A beacon always asks to send credentials. None of them counts as a token.
             headers.set("access-control-allow-credentials", "true");
         }

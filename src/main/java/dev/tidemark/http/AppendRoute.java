@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
@@ -42,11 +43,7 @@ final class AppendRoute {
         boolean archived = parameters.choice("ack", "live", "live", "archived").equals("archived");
         boolean ids = parameters.flag("ids", false);
         boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
-        ProducerHeaders producer = new ProducerHeaders(
-                exchange.onlyHeader(RequestHeader.PRODUCER_ID),
-                exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH),
-                exchange.onlyHeader(RequestHeader.PRODUCER_SEQ),
-                exchange.onlyHeader(RequestHeader.IDEMPOTENCY_KEY));
+        ProducerHeaders producer = producer(exchange);
         ExpectedEnd expectedEnd = ExpectedEnd.of(
                 exchange.onlyHeader(RequestHeader.IF_MATCH), exchange.onlyHeader(RequestHeader.IF_NONE_MATCH));
         String contentType = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
@@ -78,6 +75,14 @@ final class AppendRoute {
         });
     }
 
+    static ProducerHeaders producer(Exchange exchange) {
+        return new ProducerHeaders(
+                exchange.onlyHeader(RequestHeader.PRODUCER_ID),
+                exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH),
+                exchange.onlyHeader(RequestHeader.PRODUCER_SEQ),
+                exchange.onlyHeader(RequestHeader.IDEMPOTENCY_KEY));
+    }
+
     private void append(Exchange exchange, AppendRequest request, boolean ids) {
         long beganNs = clock.monotonicNs();
         Future<AppendResult> begun = request.member() == AppendRequest.WHOLE
@@ -103,8 +108,13 @@ final class AppendRoute {
     }
 
     private static JsonOut json(AppendResult result, boolean withIds) {
+        return write(result, withIds, new JsonOut(256 + (withIds ? result.ids().size() * (EventId.LENGTH + 3) : 0)));
+    }
+
+    /** Adds the response to an append to {@code json}. */
+    @CanIgnoreReturnValue
+    static JsonOut write(AppendResult result, boolean withIds, JsonOut json) {
         List<EventId> ids = result.ids();
-        JsonOut json = new JsonOut(256 + (withIds ? ids.size() * (EventId.LENGTH + 3) : 0));
         json.ascii("{\"stream\":").string(result.stream().value());
         json.ascii(",\"count\":").number(result.count());
         json.ascii(",\"first\":\"").id(ids.get(0));

@@ -1,7 +1,6 @@
 package dev.tidemark.ingest;
 
 import dev.tidemark.event.BodyHash;
-import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -11,32 +10,24 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.time.TimeText;
 import dev.tidemark.ingest.body.BodyAdvice;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.BodyParser;
 import dev.tidemark.ingest.body.CloudEvent;
 import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.runtime.EventLoop;
-import dev.tidemark.runtime.HeapRoom;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
-import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -48,19 +39,11 @@ import org.jspecify.annotations.Nullable;
  * does.
  */
 public final class StreamIngest implements Ingest {
-    /** Greatest body that is parsed on the event loop, which takes about a millisecond at most. */
-    static final int INLINE_BYTES_MAX = 256 << 10;
-    /** The same limit for envelopes, which cost some eight times as much for each byte. */
-    static final int INLINE_ENVELOPE_BYTES_MAX = INLINE_BYTES_MAX / 8;
-    /** Greatest size of a packed body, packed and unpacked, that is handled on the event loop. */
-    static final int INLINE_UNPACKED_BYTES_MAX = 64 << 10;
-
     private final Streams streams;
     private final StreamWriter writer;
     private final BodyParser parser;
     private final Limits limits;
-    private final BatchTurns parsing = new BatchTurns();
-    private final Workers workers;
+    private final BodyReading bodies;
 
     /**
      * @param archive for {@code ack=archived}. Completes, on the caller's context, when the watermark has reached a position. Fails if the
@@ -77,7 +60,7 @@ public final class StreamIngest implements Ingest {
         this.writer = new StreamWriter(streams, appends, archive, limits, loops);
         this.parser = new BodyParser(limits);
         this.limits = limits;
-        this.workers = workers;
+        this.bodies = new BodyReading(limits, workers);
     }
 
     @Override
@@ -88,16 +71,21 @@ public final class StreamIngest implements Ingest {
                     ? BodyFormat.splitOf(request.contentType())
                     : BodyFormat.of(request.contentType());
             boolean packed = Gunzip.isPacked(request.contentEncoding());
-            long time = claimedTime(request.eventTime());
+            long time = BodyReading.claimedTime(request.eventTime());
             if (request.body().length() > limits.bodyBytesMax()) {
                 throw BodyParser.bodyTooLarge(limits.bodyBytesMax(), "the body");
             }
-            byte[] small = smallBody(format, packed, request.body());
+            byte[] small = BodyReading.smallBody(format, packed, request.body());
             return small == null
-                    ? parseOnWorker(body -> parse(request, format, time, producer, body), packed, request)
+                    ? bodies.onWorker(
+                                    body -> parse(request, format, time, producer, body),
+                                    packed,
+                                    request.body(),
+                                    request.share())
+                            .compose(good -> writer.append(good, request.share()))
                     : writer.append(parse(request, format, time, producer, small), request.share());
         } catch (Problem e) {
-            return Future.failedFuture(storedNothing(e));
+            return Future.failedFuture(BodyReading.storedNothing(e));
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
@@ -113,75 +101,17 @@ public final class StreamIngest implements Ingest {
     }
 
     @Override
+    public Future<AppendResult> storePart(Part part) {
+        try {
+            return writer.append(part);
+        } catch (RuntimeException e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    @Override
     public Future<Void> create(StreamName name) {
         return streams.use(name).compose(found -> streams.findOrCreate(name)).mapEmpty();
-    }
-
-    /** The unpacked body if it can be parsed on the event loop, so that large bodies can't keep it waiting; else null. */
-    private static byte @Nullable [] smallBody(BodyFormat format, boolean packed, Buffer body) {
-        int max = format.form() == BodyFormat.Form.ENVELOPES ? INLINE_ENVELOPE_BYTES_MAX : INLINE_BYTES_MAX;
-        if (body.length() > (packed ? INLINE_UNPACKED_BYTES_MAX : max)) {
-            return null;
-        }
-        byte[] sent = bytes(body);
-        byte[] small = packed ? Gunzip.decodeUpTo(sent, INLINE_UNPACKED_BYTES_MAX) : sent;
-        return small == null || small.length > max ? null : small;
-    }
-
-    private Future<AppendResult> parseOnWorker(
-            Function<byte[], StreamWriter.Request> parse, boolean packed, AppendRequest request) {
-        Buffer body = request.body();
-        BodyMemory.Share share = request.share();
-        Future<StreamWriter.Request> parsed =
-                packed ? unpackAndParse(parse, body, share) : inTurn(body.length(), () -> parse.apply(bytes(body)));
-        return parsed.recover(e -> Future.failedFuture(e instanceof Problem problem ? storedNothing(problem) : e))
-                .compose(good -> writer.append(good, share));
-    }
-
-    /**
-     * Unpacks a body up to the size that its last bytes name. If there is more, the body waits again, as long as the largest ones do. A
-     * packed body may hold a thousand times its bytes, so the size is then found out before memory is taken.
-     */
-    private Future<StreamWriter.Request> unpackAndParse(
-            Function<byte[], StreamWriter.Request> parse, Buffer body, BodyMemory.Share share) {
-        int length = body.length();
-        long said = length < Integer.BYTES ? 0 : Integer.toUnsignedLong(body.getIntLE(length - Integer.BYTES));
-        Future<Optional<StreamWriter.Request>> first = said > limits.bodyBytesMax()
-                ? Future.succeededFuture(Optional.empty())
-                : inTurn(said, () -> unpackAndParse(parse, bytes(body), (int) said, share));
-        return first.compose(parsed -> parsed.isPresent()
-                ? Future.succeededFuture(parsed.get())
-                : inTurn(limits.bodyBytesMax(), () -> {
-                    byte[] sent = bytes(body);
-                    int whole = Gunzip.decodedLength(sent, limits.bodyBytesMax());
-                    return unpackAndParse(parse, sent, whole, share).orElseThrow();
-                }));
-    }
-
-    /** The events of a packed body; empty if more than {@code bytesMax} bytes are in it. */
-    private static Optional<StreamWriter.Request> unpackAndParse(
-            Function<byte[], StreamWriter.Request> parse, byte[] sent, int bytesMax, BodyMemory.Share share) {
-        share.need((long) sent.length + bytesMax);
-        return Optional.ofNullable(Gunzip.decodeUpTo(sent, bytesMax)).map(parse);
-    }
-
-    private <T> Future<T> inTurn(long bytes, Callable<T> work) {
-        Callable<T> careful = () -> {
-            try {
-                return work.call();
-            } catch (OutOfMemoryError noRoom) {
-                HeapRoom.throwUnlessLarge(noRoom, bytes);
-                throw Problem.overloaded("there is no room now for a body of this size; try again");
-            }
-        };
-        return parsing.take((int) (BatchTurns.GREATEST * bytes / limits.bodyBytesMax()), () -> workers.call(careful));
-    }
-
-    /** The bytes of a body, copied only if they don't fill their array. */
-    private static byte[] bytes(Buffer body) {
-        ByteBuf held = ((BufferInternal) body).getByteBuf();
-        boolean fills = held.hasArray() && held.arrayOffset() == 0 && held.array().length == held.readableBytes();
-        return fills ? held.array() : body.getBytes();
     }
 
     private StreamWriter.Request parse(
@@ -228,23 +158,6 @@ public final class StreamIngest implements Ingest {
                         + (finish == null ? "" : " finish " + finish))
                 .getBytes(StandardCharsets.UTF_8);
         return BodyHash.of(form, ByteBuffer.allocate(9).putLong(time).array(), body);
-    }
-
-    /** The claimed time of a request. Envelopes with a time of their own keep that. */
-    private static long claimedTime(@Nullable String header) {
-        if (header == null) {
-            return Event.NO_TIME;
-        }
-        try {
-            return TimeText.parse(header);
-        } catch (Problem e) {
-            throw e.with("parameter", "Event-Time");
-        }
-    }
-
-    /** Adds that nothing was stored, because an answer always says what was stored (R19). */
-    private static Problem storedNothing(Problem problem) {
-        return problem.with("stored", Problem.Stored.NO.text());
     }
 
     @Override

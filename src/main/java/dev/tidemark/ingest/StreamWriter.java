@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamWriter {
     /** Heap that an event under way takes besides its payload. */
-    private static final int EVENT_OVERHEAD_BYTES = 100;
+    static final int EVENT_OVERHEAD_BYTES = 100;
     /** Longest wait for {@code ack=archived}. */
     static final long ARCHIVED_WAIT_MS = 10_000;
 
@@ -104,6 +104,21 @@ final class StreamWriter {
                 Map.of());
         return append(request, weight(ready.events(), null), ready.creates())
                 .map(result -> result.ids().stream().map(EventId::position).toList());
+    }
+
+    /** Stores a part of a request for many streams, whose sender counts the memory. */
+    Future<AppendResult> append(Part part) {
+        Request request = new Request(
+                part.stream(),
+                part.member(),
+                part.events(),
+                part.once(),
+                null,
+                part.connection(),
+                false,
+                null,
+                part.lifetimes());
+        return append(request, weight(part.events(), null), part.member() == AppendRequest.WHOLE);
     }
 
     private Future<AppendResult> append(Request request, int weight, boolean creates) {

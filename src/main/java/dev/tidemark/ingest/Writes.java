@@ -14,6 +14,9 @@ public interface Writes {
     /** Appends events, all or nothing, and gives their ids. */
     Future<List<Position>> store(ReadyEvents events);
 
+    /** Appends one stream's part of a request for many, all or nothing. */
+    Future<AppendResult> storePart(Part part);
+
     /** Creates a stream as its first append would, unless it exists. */
     Future<Void> create(StreamName name);
 

@@ -18,6 +18,7 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
+import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
@@ -242,6 +243,12 @@ final class ClusterNode extends Service {
         NodeStreams streams = new NodeStreams(shards.served(), calls, relays);
         SpreadReads reads = new SpreadReads(spreads, streams, streams);
         shards.join(cluster, reads);
+        ManyAppends many = new ManyAppends(
+                new ClusterWrites(calls, spreads)::storePart,
+                configuration.limits(),
+                Shard.parsers(vertx, Runtime.getRuntime().availableProcessors()),
+                callers,
+                clock);
         Groups groups = new RoutedGroups(name -> calls.at(Shards.home(name, calls.count()), Groups.class));
         Consumer<Scrape> process = new ProcessMetrics(edges.view(), clients)::measure;
         Health health = new NodeHealth(
@@ -259,6 +266,7 @@ final class ClusterNode extends Service {
                 edges,
                 new Backend(
                         streams,
+                        many,
                         reads,
                         reads,
                         groups,

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.delivery.ShardGroups;
+import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
 import dev.tidemark.keeper.KeeperGroup;
@@ -317,12 +318,17 @@ public final class Shard {
     }
 
     private Backend backend(Health health, Streams directory, Appends appends) {
-        // Half of the cores are left for the event loops.
-        Workers parsing =
-                Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", Math.max(1, machine.cores() / 2)));
+        Workers parsing = parsers(vertx, machine.cores());
         StreamIngest ingest =
                 new StreamIngest(directory, appends, storage::keep, options.limits(), parsing, new VertxLoops(vertx));
-        return new Backend(ingest, reads, this::foldNow, groups, journals.overview(groups), health, null);
+        ManyAppends many =
+                new ManyAppends(ingest::storePart, options.limits(), parsing, CallerContext.of(vertx), clock);
+        return new Backend(ingest, many, reads, this::foldNow, groups, journals.overview(groups), health, null);
+    }
+
+    /** The workers of a process that parse large bodies. Half of the cores are left for the event loops. */
+    public static Workers parsers(Vertx vertx, int cores) {
+        return Workers.of(vertx.createSharedWorkerExecutor("tidemark-parse", Math.max(1, cores / 2)));
     }
 
     private Future<Position> foldNow(StreamName name) {

@@ -3,13 +3,15 @@ package dev.tidemark.spread;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Passes writes to the shard of their stream, or of a spread stream's member, wherever that is. Any event loop. */
 public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes {
@@ -18,46 +20,91 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         return shards.at(spreads.shardOf(name, member), WriteCalls.class);
     }
 
-    @Override
-    public Future<List<Position>> store(ReadyEvents events) {
-        Spread known = spreads.known(events.stream());
-        return known == null ? asWhole(events) : inMember(known, events, () -> asWhole(events));
+    /** One append, which can go to a whole stream or to a member. */
+    private interface Append<T> {
+        Future<T> toWhole();
+
+        Future<T> toMember(Spread spread);
     }
 
-    private Future<List<Position>> asWhole(ReadyEvents events) {
-        WriteCalls owner = at(events.stream(), 0);
-        Future<List<Position>> stored = events.key() == null ? owner.store(events) : owner.storeWithKey(null, events);
-        return stored.recover(failure -> {
-            Spread told = Spread.toldBy(events.stream(), failure);
+    @Override
+    public Future<List<Position>> store(ReadyEvents whole) {
+        return route(whole.stream(), new Append<>() {
+            @Override
+            public Future<List<Position>> toWhole() {
+                WriteCalls owner = at(whole.stream(), 0);
+                return whole.key() == null ? owner.store(whole) : owner.storeWithKey(null, whole);
+            }
+
+            @Override
+            public Future<List<Position>> toMember(Spread spread) {
+                ReadyEvents events = whole.forMemberAmong(spread.members());
+                return inMember(
+                        spread,
+                        events.member(),
+                        owner -> events.key() == null
+                                ? owner.storeInMember(spread.id(), events)
+                                : owner.storeWithKey(spread.id(), events));
+            }
+        });
+    }
+
+    @Override
+    public Future<AppendResult> storePart(Part whole) {
+        Future<AppendResult> stored = route(whole.stream(), new Append<>() {
+            @Override
+            public Future<AppendResult> toWhole() {
+                return at(whole.stream(), 0).storePart(null, whole);
+            }
+
+            @Override
+            public Future<AppendResult> toMember(Spread spread) {
+                Part part = whole.forMemberAmong(spread.members());
+                return inMember(spread, part.member(), owner -> owner.storePart(spread.id(), part));
+            }
+        });
+        // An older node doesn't know the call. A retry succeeds after its upgrade.
+        return stored.recover(failure -> Future.failedFuture(
+                SpreadPorts.is(Problem.Kind.NOT_IMPLEMENTED, failure)
+                        ? Problem.unavailable(Problem.Stored.NO, ((Problem) failure).detail())
+                        : failure));
+    }
+
+    /** Goes by what this node knows of the stream, and takes the other way if the shard knows better. */
+    private <T> Future<T> route(StreamName name, Append<T> append) {
+        Spread known = spreads.known(name);
+        return known == null
+                ? asWhole(name, append)
+                : append.toMember(known)
+                        .recover(failure ->
+                                Problem.isNotFound(failure) ? asWhole(name, append) : Future.failedFuture(failure));
+    }
+
+    private <T> Future<T> asWhole(StreamName name, Append<T> append) {
+        return append.toWhole().recover(failure -> {
+            Spread told = Spread.toldBy(name, failure);
             if (told == null) {
                 return Future.failedFuture(failure);
             }
             spreads.learn(told);
-            return inMember(
-                    told,
-                    events,
-                    () -> Future.failedFuture(Problem.unavailable(
-                            Problem.Stored.NO,
-                            "a member of stream '" + told.name()
-                                    + "' is just being created or deleted; nothing was stored")));
+            return append.toMember(told)
+                    .recover(again -> Future.failedFuture(
+                            Problem.isNotFound(again)
+                                    ? Problem.unavailable(
+                                            Problem.Stored.NO,
+                                            "a member of stream '" + name
+                                                    + "' is just being created or deleted; nothing was stored")
+                                    : again));
         });
     }
 
-    /** @param ifAbsent goes on if the member isn't there, so that nothing was stored */
-    private Future<List<Position>> inMember(
-            Spread spread, ReadyEvents whole, Supplier<Future<List<Position>>> ifAbsent) {
-        ReadyEvents events = whole.forMemberAmong(spread.members());
-        WriteCalls owner = at(spread.name(), events.member());
-        Future<List<Position>> stored = events.key() == null
-                ? owner.storeInMember(spread.id(), events)
-                : owner.storeWithKey(spread.id(), events);
-        return stored.recover(failure -> {
-            if (!SpreadPorts.is(Problem.Kind.NOT_FOUND, failure)) {
-                return Future.failedFuture(failure);
+    /** Fails with "not found" if the member isn't there, so that nothing was stored. */
+    private <T> Future<T> inMember(Spread spread, int member, Function<WriteCalls, Future<T>> call) {
+        return call.apply(at(spread.name(), member)).andThen(done -> {
+            if (done.failed() && Problem.isNotFound(done.cause())) {
+                spreads.forget(spread.name());
+                spreads.missed(spread.name(), member);
             }
-            spreads.forget(spread.name());
-            spreads.missed(spread.name(), events.member());
-            return ifAbsent.get();
         });
     }
 

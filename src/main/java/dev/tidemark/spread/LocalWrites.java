@@ -5,6 +5,8 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.remote.ShardReads;
@@ -21,23 +23,36 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
 
     @Override
     public Future<List<Position>> store(ReadyEvents events) {
-        LiveStream stream = streams.find(events.stream());
-        return stream != null && isLiveMember(stream)
-                ? Future.failedFuture(Objects.requireNonNull(ShardReads.refusalAsWhole(stream)))
-                : writes.store(events);
+        return storeWithKey(null, events);
     }
 
     @Override
     public Future<List<Position>> storeInMember(StreamId id, ReadyEvents events) {
-        LiveStream stream = streams.find(id.name());
-        return stream != null && stream.id().equals(id) && isLiveMember(stream)
-                ? writes.store(events)
-                : Future.failedFuture(Problem.noStream(id.name()));
+        return storeWithKey(id, events);
     }
 
     @Override
     public Future<List<Position>> storeWithKey(@Nullable StreamId spread, ReadyEvents events) {
-        return spread == null ? store(events) : storeInMember(spread, events);
+        Problem refusal = refusal(spread, events.stream());
+        return refusal == null ? writes.store(events) : Future.failedFuture(refusal);
+    }
+
+    @Override
+    public Future<AppendResult> storePart(@Nullable StreamId spread, Part part) {
+        Problem refusal = refusal(spread, part.stream());
+        return refusal == null ? writes.storePart(part) : Future.failedFuture(refusal);
+    }
+
+    /** Null if the stream is what the caller takes it for: whole, or a member of {@code spread}. */
+    private @Nullable Problem refusal(@Nullable StreamId spread, StreamName name) {
+        LiveStream stream = streams.find(name);
+        if (stream == null || !isLiveMember(stream)) {
+            return spread == null ? null : Problem.noStream(name);
+        }
+        if (spread == null) {
+            return Objects.requireNonNull(ShardReads.refusalAsWhole(stream));
+        }
+        return stream.id().equals(spread) ? null : Problem.noStream(name);
     }
 
     private static boolean isLiveMember(LiveStream stream) {

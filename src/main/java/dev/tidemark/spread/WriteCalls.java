@@ -3,6 +3,8 @@ package dev.tidemark.spread;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.remote.RunsOnce;
 import dev.tidemark.stream.Expiry;
@@ -27,6 +29,14 @@ public interface WriteCalls {
      */
     @RunsOnce
     Future<List<Position>> storeWithKey(@Nullable StreamId spread, ReadyEvents events);
+
+    /**
+     * Appends a part of a request for many streams.
+     *
+     * @param spread null for a whole stream
+     */
+    @RunsOnce
+    Future<AppendResult> storePart(@Nullable StreamId spread, Part part);
 
     Future<Void> create(StreamName name);
 

@@ -9,6 +9,7 @@ import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
+import dev.tidemark.support.client.Api;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -130,6 +131,15 @@ class AccessIT {
                 .statusCode();
     }
 
+    private static HttpResponse<String> appendMany(@Nullable String token, String... streams) throws Exception {
+        List<String> lines =
+                Arrays.stream(streams).map(stream -> Api.envelope(stream, 1)).toList();
+        HttpRequest.Builder request = new Api(server.url()).many("", lines);
+        return client.send(
+                (token == null ? request : request.header("Authorization", "Bearer " + token)).build(),
+                BodyHandlers.ofString());
+    }
+
     /** Statuses of a request without a token, with a wrong one, and as reader, writer and administrator. */
     private static List<Integer> statuses(String method, String path) throws Exception {
         Integer[] all = new Integer[5];
@@ -138,6 +148,17 @@ class AccessIT {
             all[i] = call(method, path, shown.get(i)).statusCode();
         }
         return List.of(all);
+    }
+
+    @Test
+    void aRequestForManyStreamsNeedsTheRightToWriteToEach() throws Exception {
+        assertEquals(401, appendMany(null, "orders/1").statusCode());
+        assertEquals(403, appendMany(reader, "orders/1").statusCode());
+        HttpResponse<String> refused = appendMany(writer, "orders/never", "secrets");
+        assertEquals(403, refused.statusCode());
+        assertTrue(refused.body().contains("\"line\":2,\"stored\":\"no\""), refused::body);
+        assertEquals(404, call("GET", "/v1/streams/orders%2Fnever", admin).statusCode());
+        assertEquals(201, appendMany(writer, "orders/1").statusCode());
     }
 
     @Test

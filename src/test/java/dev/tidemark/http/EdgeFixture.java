@@ -12,7 +12,9 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.ingest.BodyMemory;
+import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -106,9 +108,11 @@ final class EdgeFixture implements AutoCloseable {
     }
 
     HttpEdge newEdge(Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
+        ManyAppends many = new ManyAppends(
+                ingest::storePart, options.limits(), vertx::executeBlocking, CallerContext.of(vertx), Clock.system());
         return new HttpEdge(
                 vertx,
-                new Backend(ingest, reads, folds, groups.port, groups.overview, () -> checks, null),
+                new Backend(ingest, many, reads, folds, groups.port, groups.overview, () -> checks, null),
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),

@@ -9,6 +9,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Ingest;
+import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.StreamInfo;
 import dev.tidemark.stream.Expiry;
@@ -47,6 +48,13 @@ final class FakeIngest implements Ingest {
         FakeStream stream = reads.stream(request.name().value());
         stream.add("application/json", request.body().getBytes());
         return Future.succeededFuture(stored(stream, 1, false, "live", true));
+    }
+
+    @Override
+    public Future<AppendResult> storePart(Part part) {
+        FakeStream stream = reads.stream(part.stream().value());
+        part.events().forEach(event -> stream.add(event.type(), event.payload()));
+        return Future.succeededFuture(stored(stream, part.events().size(), false, "live", true));
     }
 
     /** The result of having stored the last {@code count} events. */

@@ -104,6 +104,7 @@ final class RandomRequests {
             case "put" -> settings("SettingChanges");
             case "group_put" -> settings("GroupChanges");
             case "group_take" -> oneIn(4) ? any(BODIES) : "{\"consumer\":\"a\"}";
+            case "append_many" -> any(BODIES).replace("{\"", "{\"stream\":\"" + any(STREAMS) + "\",\"");
             default -> any(BODIES);
         };
     }

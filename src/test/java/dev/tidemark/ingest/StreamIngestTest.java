@@ -212,7 +212,7 @@ class StreamIngestTest {
         done(gzipped(GunzipTest.gzip("1\n2\n".getBytes(StandardCharsets.UTF_8))));
         assertEquals(List.of("1", "2"), stored());
         assertEquals(0, workers.calls);
-        byte[] blanks = new byte[StreamIngest.INLINE_UNPACKED_BYTES_MAX + 1];
+        byte[] blanks = new byte[BodyReading.INLINE_UNPACKED_BYTES_MAX + 1];
         Arrays.fill(blanks, (byte) '\n');
         blanks[0] = '3';
         done(gzipped(GunzipTest.gzip(blanks)));
@@ -339,7 +339,7 @@ class StreamIngestTest {
 
     @Test
     void parsesLargeBodiesOnAWorkerAndSmallOnesInline() {
-        String inline = "x".repeat(StreamIngest.INLINE_BYTES_MAX);
+        String inline = "x".repeat(BodyReading.INLINE_BYTES_MAX);
         done(request("text/plain", inline));
         assertEquals(0, workers.calls);
         done(request("text/plain", inline + "x"));
@@ -348,7 +348,7 @@ class StreamIngestTest {
         assertEquals("no", refusal(request(NDJSON, inline + "x")).fields().get("stored"));
         assertEquals(2, workers.calls);
         String envelope = "{\"data\":1}";
-        String most = envelope + " ".repeat(StreamIngest.INLINE_ENVELOPE_BYTES_MAX - envelope.length());
+        String most = envelope + " ".repeat(BodyReading.INLINE_ENVELOPE_BYTES_MAX - envelope.length());
         done(request("application/vnd.tidemark.events+ndjson", most));
         assertEquals(2, workers.calls);
         done(request("application/vnd.tidemark.events+ndjson", most + " "));

@@ -184,17 +184,20 @@ class ReferenceTest {
                         row.get(0).replaceFirst(",.*", ""),
                         Integer.valueOf(row.get(1).replace(",", ""))));
         assertEquals(
-                new TreeMap<>(Map.of(
-                        "nesting of JSON", Limits.JSON_DEPTH_MAX,
-                        "bytes of a stream's name", Limits.STREAM_NAME_BYTES_MAX,
-                        "bytes of a content type", Limits.CONTENT_TYPE_BYTES_MAX,
-                        "bytes of the request line", HttpOptions.REQUEST_LINE_BYTES_MAX,
-                        "events in a tail", Limits.TAIL_MAX,
-                        "bytes of a filter", Limits.FILTER_BYTES_MAX,
-                        "conditions of a filter", Limits.FILTER_CONDITIONS_MAX,
-                        "levels of a filter's brackets or paths", Limits.FILTER_DEPTH_MAX,
-                        "events in a JSON page", Limits.READ_JSON_MAX,
-                        "stripes", Math.toIntExact(Setting.STRIPES_MAX))),
+                new TreeMap<>(Map.ofEntries(
+                        Map.entry("nesting of JSON", Limits.JSON_DEPTH_MAX),
+                        Map.entry("bytes of a stream's name", Limits.STREAM_NAME_BYTES_MAX),
+                        Map.entry("bytes of a content type", Limits.CONTENT_TYPE_BYTES_MAX),
+                        Map.entry("bytes of the request line", HttpOptions.REQUEST_LINE_BYTES_MAX),
+                        Map.entry("events in a tail", Limits.TAIL_MAX),
+                        Map.entry("bytes of a filter", Limits.FILTER_BYTES_MAX),
+                        Map.entry("conditions of a filter", Limits.FILTER_CONDITIONS_MAX),
+                        Map.entry("levels of a filter's brackets or paths", Limits.FILTER_DEPTH_MAX),
+                        Map.entry("events in a JSON page", Limits.READ_JSON_MAX),
+                        Map.entry("stripes", Math.toIntExact(Setting.STRIPES_MAX)),
+                        Map.entry("streams in a [request for many](http.md#appends-to-many-streams)", Limits.PARTS_MAX),
+                        Map.entry("bytes of one stream's lines in that request", Limits.PART_BYTES_MAX),
+                        Map.entry("events for one stream in that request", Limits.PART_EVENTS_MAX))),
                 onPage);
     }
 

@@ -158,6 +158,8 @@ final class ShardSimulation {
             pause(1_000);
         } else if (dice < 12) {
             writers.repeat(stream);
+        } else if (dice < 17) {
+            writers.appendMany(streams());
         } else if (dice < 55) {
             writers.append(stream);
         } else if (dice < 58) {
@@ -187,6 +189,9 @@ final class ShardSimulation {
 
     private void burst() {
         streams().forEach(writers::append);
+        if (world.oneIn(4)) {
+            writers.appendMany(streams());
+        }
         world.time.run(world.random.nextInt(10));
     }
 

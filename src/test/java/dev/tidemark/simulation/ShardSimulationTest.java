@@ -34,6 +34,7 @@ class ShardSimulationTest {
                 "default lags",
                 "steps with idle streams",
                 "duplicates",
+                "duplicate parts",
                 "filtered reads",
                 "followed events",
                 "drained groups",

@@ -63,7 +63,8 @@ final class Site {
         });
     }
 
-    private void refused(String what, Throwable failure, long sentMs) {
+    /** Checks the failure of a request, or of a part of one. */
+    void refused(String what, Throwable failure, long sentMs) {
         if (!(failure instanceof Problem problem)) {
             world.fail(new AssertionError(what + " fails with " + failure, failure));
             return;

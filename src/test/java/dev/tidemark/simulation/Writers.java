@@ -10,6 +10,8 @@ import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.LifeOptions;
+import dev.tidemark.ingest.ManyRequest;
+import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
@@ -50,6 +52,9 @@ final class Writers {
     private final Map<StreamKind, Request> repeatable = new TreeMap<>();
 
     private final List<Request> withKeys = new ArrayList<>();
+    /** The parts of the last request for many streams that can be repeated. */
+    private List<Request> lastParts = List.of();
+
     private long numbers;
 
     Writers(World world, Site site, Model model) {
@@ -160,6 +165,88 @@ final class Writers {
         return send(newRequest(stream, FLOOD_EVENTS));
     }
 
+    /** Sends a new request for some of the streams, or repeats some parts of the last one. */
+    void appendMany(List<History> streams) {
+        List<Request> again = lastParts.stream()
+                .filter(part -> streams.contains(part.stream) && isRemembered(part, part.stream))
+                .filter(part -> !part.isAcknowledged || world.oneIn(5))
+                .toList();
+        if (!again.isEmpty()) {
+            sendMany(again);
+            return;
+        }
+        ProducerHeaders producer =
+                world.oneIn(3) ? ProducerHeaders.NONE : new ProducerHeaders("many", Long.toString(numbers), "0", null);
+        List<Request> parts = streams.stream()
+                .filter(stream -> !world.oneIn(stream.kind == StreamKind.QUIET ? 2 : 4))
+                .map(stream -> newRequest(stream, stream.kind == StreamKind.QUIET ? 1 : 1 + world.random.nextInt(3)))
+                .toList();
+        parts.forEach(part -> part.producer = producer);
+        lastParts = producer.equals(ProducerHeaders.NONE) ? List.of() : parts;
+        if (!parts.isEmpty()) {
+            sendMany(parts);
+        }
+    }
+
+    private void sendMany(List<Request> parts) {
+        ProducerHeaders producer = parts.get(0).producer;
+        parts.forEach(Writers::attempt);
+        ManyRequest request = new ManyRequest(
+                "application/vnd.tidemark.events+ndjson",
+                null,
+                null,
+                envelopes(parts),
+                bodies.share(() -> {}),
+                producer,
+                "client#" + world.random.nextInt(9),
+                Map.of(),
+                name -> {},
+                () -> false);
+        String what = "append "
+                + parts.stream()
+                        .map(part -> part.events.get(0).number + " to " + part.stream.id)
+                        .toList() + (producer.equals(ProducerHeaders.NONE) ? "" : ", once");
+        long sentMs = world.time.elapsedMs();
+        site.send(what, backend -> backend.many().append(request))
+                .onComplete(done -> parts.forEach(part -> part.events.forEach(event -> event.attemptsUnderWay--)))
+                .onSuccess(outcomes -> {
+                    for (int i = 0; i < parts.size(); i++) {
+                        if (outcomes.get(i) instanceof PartOutcome.Stored stored) {
+                            world.count(stored.result().duplicate() ? "duplicate parts" : "parts");
+                            acknowledged(parts.get(i), stored.result());
+                        } else if (outcomes.get(i) instanceof PartOutcome.Failed failed) {
+                            site.refused("the part for " + failed.stream(), failed.problem(), sentMs);
+                            refused(parts.get(i), failed.problem());
+                        }
+                    }
+                });
+    }
+
+    /** The lines of the parts in turn, so that those of one stream lie apart. */
+    private static Buffer envelopes(List<Request> parts) {
+        Buffer body = Buffer.buffer();
+        int longest = parts.stream().mapToInt(part -> part.events.size()).max().orElseThrow();
+        for (int i = 0; i <= longest; i++) {
+            for (Request part : parts) {
+                String head = "{\"stream\":\"" + part.stream.kind.stream + "\","
+                        + (part.eventTime == null ? "" : "\"time\":\"" + part.eventTime + "\",");
+                if (i < part.events.size()) {
+                    body.appendString(head + "\"data\":")
+                            .appendBytes(part.events.get(i).payload)
+                            .appendString("}\n");
+                } else if (i == longest && part.finish != null) {
+                    body.appendString(head + "\"finish\":\"" + part.finish + "\"}\n");
+                }
+            }
+        }
+        return body;
+    }
+
+    private static void attempt(Request request) {
+        request.events.forEach(
+                event -> event.attemptsUnderWay += request.producer.equals(ProducerHeaders.NONE) ? 0 : 1);
+    }
+
     private Request newRequest(History stream, int events) {
         Request request = new Request();
         request.stream = stream;
@@ -185,8 +272,7 @@ final class Writers {
     }
 
     private Future<?> send(Request request) {
-        request.events.forEach(
-                event -> event.attemptsUnderWay += request.producer.equals(ProducerHeaders.NONE) ? 0 : 1);
+        attempt(request);
         Buffer body = Buffer.buffer();
         request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
         AppendRequest append = new AppendRequest(

@@ -5,12 +5,12 @@ import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.time.TimeText;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
  *  {"finish": "reason"}                                the {@link Finish} of the stream; with time and id at most
  * </pre>
  *
- * An export's {@code redis_id} is passed over, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
+ * In a body for many streams, each envelope also has {@code "stream": "name"}, and none has an id.
+ *
+ * <p>An export's {@code redis_id} is passed over, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
  */
 public final class EnvelopeReader {
     private static final String TEXT_PLAIN = "text/plain";
@@ -44,14 +46,35 @@ public final class EnvelopeReader {
         CONTENT_TYPE,
         ID,
         FINISH,
-        REDIS_ID;
+        REDIS_ID,
+        STREAM;
 
-        static final List<Key> PAYLOADS = List.of(DATA, TEXT, BASE64);
+        private static final Key[] ALL = values();
 
         private final String text = name().toLowerCase(Locale.ROOT);
 
+        boolean isPayload() {
+            return this == DATA || this == TEXT || this == BASE64;
+        }
+
+        /** The key between two indexes, if it has no escapes. */
+        static @Nullable Key at(byte[] bytes, int from, int to) {
+            for (Key key : ALL) {
+                int same = 0;
+                while (to - from == key.text.length()
+                        && from + same < to
+                        && bytes[from + same] == key.text.charAt(same)) {
+                    same++;
+                }
+                if (same == key.text.length()) {
+                    return key;
+                }
+            }
+            return null;
+        }
+
         static @Nullable Key of(String text) {
-            for (Key key : values()) {
+            for (Key key : ALL) {
                 if (key.text.equals(text)) {
                     return key;
                 }
@@ -67,6 +90,7 @@ public final class EnvelopeReader {
     private final JsonScanner scanner;
     private final long defaultTime;
     private final ToLongFunction<String> times;
+    private final boolean namesStreams;
     private final Map<Key, Span> values = new EnumMap<>(Key.class);
 
     /** @param defaultTime claimed time of envelopes without one of their own, or {@link dev.tidemark.event.Event#NO_TIME} */
@@ -76,10 +100,21 @@ public final class EnvelopeReader {
 
     /** @param times reads the text of a time; throws as {@link TimeText} does */
     public EnvelopeReader(byte[] bytes, JsonScanner scanner, long defaultTime, ToLongFunction<String> times) {
+        this(bytes, scanner, defaultTime, times, false);
+    }
+
+    private EnvelopeReader(
+            byte[] bytes, JsonScanner scanner, long defaultTime, ToLongFunction<String> times, boolean namesStreams) {
+        this.namesStreams = namesStreams;
         this.bytes = bytes;
         this.scanner = scanner;
         this.defaultTime = defaultTime;
         this.times = times;
+    }
+
+    /** A reader of envelopes that name their {@link #stream}. */
+    public static EnvelopeReader withStreams(byte[] bytes, JsonScanner scanner, long defaultTime) {
+        return new EnvelopeReader(bytes, scanner, defaultTime, TimeText::parse, true);
     }
 
     /**
@@ -93,26 +128,61 @@ public final class EnvelopeReader {
         values.clear();
         int start = scanner.space(from, to);
         scanKeys(start, to);
-        values.entrySet()
-                .removeIf(member -> !Key.PAYLOADS.contains(member.getKey()) && bytes[member.getValue().from] == 'n');
-        List<Key> payloads = Key.PAYLOADS.stream().filter(values::containsKey).toList();
+        Key key = Key.DATA;
+        int payloads = 0;
+        for (Key each : Key.ALL) {
+            Span value = values.get(each);
+            if (value != null && each.isPayload()) {
+                key = each;
+                payloads++;
+            } else if (value != null && bytes[value.from] == 'n') {
+                values.remove(each);
+            }
+        }
+        if (namesStreams) {
+            checkForMany(start);
+        }
         Span finish = values.get(Key.FINISH);
         if (finish != null) {
             return finish(finish, line);
         }
-        if (payloads.size() != 1) {
-            throw new MalformedBody(
-                    start, "an envelope has exactly one of data, text and base64, not " + payloads.size());
+        if (payloads != 1) {
+            throw new MalformedBody(start, "an envelope has exactly one of data, text and base64, not " + payloads);
         }
-        Key key = payloads.get(0);
         Span payload = Objects.requireNonNull(values.get(key));
         String type = type(key);
         return new NewEvent(payload(key, payload, type), type, time(), id(), line, false);
     }
 
+    private void checkForMany(int start) {
+        if (!values.containsKey(Key.STREAM)) {
+            throw new MalformedBody(start, "the key 'stream' is missing; each envelope names its stream here");
+        }
+        Span id = values.get(Key.ID);
+        if (id != null) {
+            throw new MalformedBody(id.from, "an id isn't allowed here; import events at /v1/streams/{stream}/events");
+        }
+    }
+
+    /** The text of {@code stream} in the envelope that was read last. */
+    public String stream() {
+        return string(Key.STREAM, Objects.requireNonNull(values.get(Key.STREAM)));
+    }
+
+    /** The name that {@link #stream} gave, or a {@link MalformedBody} that points at it. */
+    public StreamName checked(String stream) {
+        try {
+            return StreamName.ofUser(stream);
+        } catch (Problem e) {
+            throw new MalformedBody(Objects.requireNonNull(values.get(Key.STREAM)).from, e.detail());
+        }
+    }
+
     private NewEvent finish(Span reason, int line) {
-        if (!Set.of(Key.FINISH, Key.ID, Key.TIME).containsAll(values.keySet())) {
-            throw new MalformedBody(reason.from, "beside finish, an envelope may only have id and time");
+        if (!Set.of(Key.FINISH, Key.ID, Key.TIME, Key.STREAM).containsAll(values.keySet())) {
+            throw new MalformedBody(
+                    reason.from,
+                    "beside finish, an envelope may only have " + (namesStreams ? "stream" : "id") + " and time");
         }
         try {
             return new NewEvent(
@@ -131,14 +201,15 @@ public final class EnvelopeReader {
         while (more) {
             int value = scanner.name(at, to);
             int end = scanner.value(value, to);
-            String name = text(at, scanner.string(at, to));
-            Key key = Key.of(name);
+            int nameEnd = scanner.string(at, to);
+            Key key = key(at, nameEnd);
             if (key == null) {
+                String name = text(at, nameEnd);
                 unknownAt = unknownAt < 0 ? at : unknownAt;
                 unknown.append(unknown.isEmpty() ? "" : ", ").append(name);
                 isOfRead |= name.equals("cursor");
             } else if (values.put(key, new Span(value, end)) != null) {
-                throw new MalformedBody(at, "the key '" + name + "' is repeated");
+                throw new MalformedBody(at, "the key '" + key.text + "' is repeated");
             }
             at = scanner.space(end, to);
             more = at == to || bytes[at] != '}';
@@ -149,11 +220,19 @@ public final class EnvelopeReader {
             throw new MalformedBody(
                     unknownAt,
                     "unknown keys in the envelope: " + Problem.quote(unknown)
-                            + "; allowed are data, text, base64, time, content_type, id, finish"
+                            + "; allowed are data, text, base64, time, content_type, "
+                            + (namesStreams ? "stream" : "id") + ", finish"
                             + (isOfRead
                                     ? "; this is an event as 'tidemark read' prints it, and 'tidemark export' prints envelopes"
                                     : ""));
         }
+    }
+
+    /** The key whose quoted name lies between two indexes; null if it isn't allowed. */
+    private @Nullable Key key(int from, int to) {
+        Key plain = Key.at(bytes, from + 1, to - 1);
+        Key key = plain != null ? plain : Key.of(text(from, to));
+        return key == Key.STREAM && !namesStreams ? null : key;
     }
 
     private String type(Key payload) {

@@ -117,10 +117,15 @@ public final class Exchange {
     public StreamName permitted(Right needed) {
         StreamName name = target.stream();
         caller().must(needed, name);
+        checkTraffic();
+        return name;
+    }
+
+    /** Checks that the client is within its bytes a second. */
+    public void checkTraffic() {
         if (countsBytes()) {
             edge.limits.checkBytes(client());
         }
-        return name;
     }
 
     /** The client for {@link ClientLimits}: its token, or its address where there is none. */

@@ -146,7 +146,12 @@ public record ProblemJson(
 
     /** The body of an HTTP answer. */
     Buffer body() {
-        return json("{\"type\":").ascii("}\n").buffer();
+        return object().ascii("\n").buffer();
+    }
+
+    /** The problem as a JSON object. */
+    public JsonOut object() {
+        return json("{\"type\":").ascii("}");
     }
 
     /**

@@ -84,11 +84,14 @@ public final class JsonOut {
     }
 
     /**
-     * Writes text, a number, a boolean, null, or a list or map of these. Hidden characters are written visibly, so that people who read the
-     * JSON see them.
+     * Writes text, a number, a boolean, null, a list or map of these, or the content of another {@code JsonOut}. Hidden characters are
+     * written visibly, so that people who read the JSON see them.
      */
     @CanIgnoreReturnValue
     public JsonOut value(@Nullable Object value) {
+        if (value instanceof JsonOut written) {
+            return raw(written.bytes, 0, written.length);
+        }
         byte[] json = Problem.visible(Json.encode(value)).getBytes(StandardCharsets.UTF_8);
         return raw(json, 0, json.length);
     }

@@ -55,6 +55,16 @@ public final class BodyAdvice {
         return OtherFormat.csv(body, head, TextEncoding.UTF_8);
     }
 
+    /** The same advice for a body for many streams, which can't be split. */
+    static @Nullable String ofMalformedMany(BodyFormat format, byte[] body) {
+        if (OtherFormat.binary(body, body.length) != null) {
+            return ofMalformed(format, body);
+        }
+        return isArray(format, body) || isJsonWithoutLines(body)
+                ? "send one envelope a line, without an array. If curl -d has removed the line ends, use --data-binary"
+                : null;
+    }
+
     private static boolean isJsonWithoutLines(byte[] body) {
         return OtherFormat.isJsonWithoutLines(body, Math.min(body.length, OtherFormat.HEAD_BYTES_MAX));
     }

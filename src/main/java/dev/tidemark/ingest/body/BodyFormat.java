@@ -40,6 +40,7 @@ public record BodyFormat(Form form, String type, @Nullable String charset, boole
 
     private static final int KNOWN_MAX = 64;
 
+    private static final String ENVELOPES_TYPE = "application/vnd.tidemark.events+ndjson";
     private static final String FORM_URLENCODED = "application/x-www-form-urlencoded";
 
     /**
@@ -77,7 +78,7 @@ public record BodyFormat(Form form, String type, @Nullable String charset, boole
         if (ContentType.isJsonLines(base)) {
             return new BodyFormat(Form.LINES, ContentType.JSON, charset, false);
         }
-        return base.equals("application/vnd.tidemark.events+ndjson")
+        return base.equals(ENVELOPES_TYPE)
                 ? new BodyFormat(Form.ENVELOPES, ContentType.JSON, charset, false)
                 : new BodyFormat(ContentType.isJson(type) ? Form.JSON : Form.RAW, type, charset, false);
     }
@@ -97,6 +98,21 @@ public record BodyFormat(Form form, String type, @Nullable String charset, boole
         }
         boolean cloudEvents = whole.type.equals(CloudEvent.BATCH) || whole.type.equals(CloudEvent.STRUCTURED);
         return new BodyFormat(whole.form, cloudEvents ? CloudEvent.STRUCTURED : ContentType.JSON, whole.charset, true);
+    }
+
+    /**
+     * The format of a body for many streams.
+     *
+     * @throws Problem {@link Problem.Kind#UNSUPPORTED_TYPE} unless the header names envelopes
+     */
+    public static BodyFormat ofMany(@Nullable String header) {
+        if (header == null || !ContentType.base(header).equals(ENVELOPES_TYPE)) {
+            throw new Problem(
+                    Problem.Kind.UNSUPPORTED_TYPE,
+                    "this route takes an envelope on each line, such as {\"stream\":\"a\",\"data\":1}; send 'Content-Type: "
+                            + ENVELOPES_TYPE + "'");
+        }
+        return of(header);
     }
 
     /**

@@ -13,8 +13,10 @@ import dev.tidemark.event.json.MalformedBody;
 import dev.tidemark.event.text.TextEncoding;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -40,17 +42,12 @@ public final class BodyParser {
      *     {@link Problem.Kind#NONMONOTONIC}
      */
     public List<NewEvent> parse(BodyFormat format, byte[] body, long time) {
-        if (body.length == 0) {
-            throw new Problem(Problem.Kind.BAD_BODY, "the body is empty; at least one event is needed");
-        }
-        if (body.length > limits.bodyBytesMax()) {
-            throw bodyTooLarge(limits.bodyBytesMax(), "the body");
-        }
+        checkLength(body);
         try {
             if (format.split()
                     || format.form() == BodyFormat.Form.LINES
                     || format.form() == BodyFormat.Form.ENVELOPES) {
-                return new Batch(format, body, time).read();
+                return new Batch(format, body, time, null).read();
             }
             NewEvent event = one(body, format.type(), time);
             if (format.form() == BodyFormat.Form.JSON) {
@@ -61,6 +58,30 @@ public final class BodyParser {
             throw advised(located(body, e), BodyAdvice.ofMalformed(format, body));
         } catch (Problem e) {
             throw e.kind() == Problem.Kind.TOO_LARGE ? advised(e, BodyAdvice.ofTooLarge(format, body)) : e;
+        }
+    }
+
+    /**
+     * Reads envelopes that name their streams. The streams come in the order of their first lines. Throws as {@link #parse(BodyFormat,
+     * byte[], long)} does.
+     */
+    public List<StreamLines> parseMany(BodyFormat format, byte[] body, long time) {
+        checkLength(body);
+        Map<String, StreamLines> streams = new LinkedHashMap<>();
+        try {
+            var unused = new Batch(format, body, time, streams).read();
+        } catch (MalformedBody e) {
+            throw advised(located(body, e), BodyAdvice.ofMalformedMany(format, body));
+        }
+        return List.copyOf(streams.values());
+    }
+
+    private void checkLength(byte[] body) {
+        if (body.length == 0) {
+            throw new Problem(Problem.Kind.BAD_BODY, "the body is empty; at least one event is needed");
+        }
+        if (body.length > limits.bodyBytesMax()) {
+            throw bodyTooLarge(limits.bodyBytesMax(), "the body");
         }
     }
 
@@ -97,6 +118,9 @@ public final class BodyParser {
         private final long time;
         private final JsonScanner scanner;
         private final @Nullable EnvelopeReader envelopes;
+        /** The events by the names of their streams; null in a body for one stream. */
+        private final @Nullable Map<String, StreamLines> streams;
+
         private final List<NewEvent> events = new ArrayList<>();
         private final Set<Integer> refusedLines = new LinkedHashSet<>();
         private @Nullable Problem refused;
@@ -104,12 +128,15 @@ public final class BodyParser {
         /** Index up to which the line feeds are counted in {@link #line}. */
         private int counted;
 
-        Batch(BodyFormat format, byte[] body, long time) {
+        Batch(BodyFormat format, byte[] body, long time, @Nullable Map<String, StreamLines> streams) {
+            this.streams = streams;
             this.format = format;
             this.body = body;
             this.time = time;
             scanner = new JsonScanner(body);
-            envelopes = format.form() == BodyFormat.Form.ENVELOPES ? new EnvelopeReader(body, scanner, time) : null;
+            envelopes = streams != null
+                    ? EnvelopeReader.withStreams(body, scanner, time)
+                    : format.form() == BodyFormat.Form.ENVELOPES ? new EnvelopeReader(body, scanner, time) : null;
         }
 
         List<NewEvent> read() {
@@ -186,9 +213,13 @@ public final class BodyParser {
             try {
                 NewEvent event = envelopes == null ? plain(start, end) : envelopes.read(start, end, line);
                 checkSize(event.payload().length, line);
-                checkId(events, event, start);
-                if (!events.isEmpty() && Finish.ends(events)) {
-                    throw new MalformedBody(start, "no event can follow the finish of a stream");
+                if (streams != null && envelopes != null) {
+                    StreamLines lines = linesOf(envelopes, streams);
+                    checkOpen(lines.events(), start);
+                    lines.add(event, end - start);
+                } else {
+                    checkId(events, event, start);
+                    checkOpen(events, start);
                 }
                 events.add(event);
             } catch (Problem e) {
@@ -200,6 +231,25 @@ public final class BodyParser {
                     refusedLines.add(line);
                 }
             }
+        }
+
+        /** The lines so far of the stream that the last envelope names. */
+        private StreamLines linesOf(EnvelopeReader last, Map<String, StreamLines> known) {
+            String name = last.stream();
+            StreamLines lines = known.get(name);
+            if (lines == null) {
+                if (known.size() == Limits.PARTS_MAX) {
+                    throw Problem.tooLarge(
+                                    "streams",
+                                    Limits.PARTS_MAX,
+                                    "line " + line + " names one stream too many; at most " + Limits.PARTS_MAX
+                                            + " are allowed in a request")
+                            .with("line", line);
+                }
+                lines = new StreamLines(last.checked(name));
+                known.put(name, lines);
+            }
+            return lines;
         }
 
         private NewEvent plain(int start, int end) {
@@ -226,6 +276,12 @@ public final class BodyParser {
     private void checkSize(int length, int line) {
         if (length > limits.eventBytesMax()) {
             throw eventTooLarge("the event on line " + line, length).with("line", line);
+        }
+    }
+
+    private static void checkOpen(List<NewEvent> events, int start) {
+        if (!events.isEmpty() && Finish.ends(events)) {
+            throw new MalformedBody(start, "no event can follow the finish of a stream");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.support.client;
 
+import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -143,6 +144,24 @@ public final class Api {
     public Answer append(String stream, List<String> lines) {
         byte[] body = (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8);
         return append(stream, "application/x-ndjson", body);
+    }
+
+    /** A request for many streams, with an envelope on each line. */
+    public HttpRequest.Builder many(String query, List<String> envelopes) {
+        return request("/v1/events" + query)
+                .header("Content-Type", "application/vnd.tidemark.events+ndjson")
+                .POST(HttpRequest.BodyPublishers.ofString(String.join("\n", envelopes)));
+    }
+
+    /** The same request of a producer. */
+    public HttpRequest.Builder many(String producer, long epoch, List<String> envelopes) {
+        return many("", envelopes)
+                .headers("Producer-Id", producer, "Producer-Epoch", Long.toString(epoch), "Producer-Seq", "0");
+    }
+
+    /** An envelope with a stream and JSON. */
+    public static String envelope(String stream, Object json) {
+        return "{\"stream\":" + Json.encode(stream) + ",\"data\":" + json + "}";
     }
 
     public Answer fold(String stream) {

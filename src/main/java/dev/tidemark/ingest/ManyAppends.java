@@ -1,0 +1,155 @@
+package dev.tidemark.ingest;
+
+import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.Producer;
+import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.ingest.body.BodyFormat;
+import dev.tidemark.ingest.body.BodyParser;
+import dev.tidemark.ingest.body.Gunzip;
+import dev.tidemark.ingest.body.StreamLines;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
+import io.vertx.core.Future;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends to many streams with one request. The lines of one stream are a {@link Part}. The whole request is checked first, and a refusal
+ * then stores nothing. After that, the parts are independent. Any event loop.
+ */
+public final class ManyAppends {
+    /** Heap that a part takes besides its events: its way to the keeper, and its share of the response. */
+    private static final int PART_OVERHEAD_BYTES = 600;
+
+    private final Function<Part, Future<AppendResult>> store;
+    private final BodyParser parser;
+    private final BodyReading bodies;
+    private final CallerContext callers;
+    private final Clock clock;
+
+    /** @param store see {@link Writes#storePart} */
+    public ManyAppends(
+            Function<Part, Future<AppendResult>> store,
+            Limits limits,
+            Workers workers,
+            CallerContext callers,
+            Clock clock) {
+        this.store = store;
+        this.parser = new BodyParser(limits);
+        this.bodies = new BodyReading(limits, workers);
+        this.callers = callers;
+        this.clock = clock;
+    }
+
+    /**
+     * Completes on the caller's context when all parts have ended, with their outcomes in the order of their first lines. Fails only if no
+     * part was begun.
+     */
+    public Future<List<PartOutcome>> append(ManyRequest request) {
+        try {
+            Producer producer = producer(request.producer());
+            BodyFormat format = BodyFormat.ofMany(request.contentType());
+            boolean packed = Gunzip.isPacked(request.contentEncoding());
+            long time = BodyReading.claimedTime(request.eventTime());
+            Function<byte[], List<Part>> parse =
+                    sent -> parts(parser.parseMany(format, format.decode(sent), time), producer, request);
+            byte[] small = BodyReading.smallBody(format, packed, request.body());
+            return small != null
+                    ? begin(parse.apply(small), request)
+                    : callers.here(bodies.onWorker(parse, packed, request.body(), request.share()))
+                            .compose(parts -> begin(parts, request));
+        } catch (Problem e) {
+            return Future.failedFuture(BodyReading.storedNothing(e));
+        } catch (RuntimeException e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    /** A stream doesn't see every request of a writer, so sequence numbers would have gaps. Epochs may jump. */
+    private static @Nullable Producer producer(ProducerHeaders headers) {
+        Producer producer = headers.producer();
+        if (producer == null || (!producer.isIdempotencyKey() && producer.seq() == 0)) {
+            return producer;
+        }
+        String advice = "; send a " + ProducerHeaders.ID + ", raise " + ProducerHeaders.EPOCH
+                + " with each request, and leave " + ProducerHeaders.SEQ + " at 0";
+        throw producer.isIdempotencyKey()
+                ? Problem.badParameter(
+                        ProducerHeaders.KEY,
+                        "header " + ProducerHeaders.KEY
+                                + " isn't allowed here, because each stream would keep every key" + advice)
+                : Problem.badParameter(
+                        ProducerHeaders.SEQ,
+                        "header " + ProducerHeaders.SEQ + " is " + producer.seq()
+                                + ", but a stream doesn't see every request" + advice);
+    }
+
+    /** Also counts the parts in the request's share of memory. */
+    private static List<Part> parts(List<StreamLines> streams, @Nullable Producer producer, ManyRequest request) {
+        Map<Setting, Object> lifetimes = Map.copyOf(request.lifetimes());
+        Hashes hashes = producer == null ? null : new Hashes();
+        List<Part> parts = new ArrayList<>(streams.size());
+        long bytes = request.body().length();
+        for (StreamLines lines : streams) {
+            List<NewEvent> events = lines.events();
+            ProducerRequest once = producer == null || hashes == null
+                    ? null
+                    : new ProducerRequest(producer, hashes.of(events), request.connection());
+            parts.add(new Part(lines.stream(), AppendRequest.WHOLE, events, once, request.connection(), lifetimes));
+            bytes += PART_OVERHEAD_BYTES;
+            for (NewEvent event : events) {
+                bytes += event.payload().length + StreamWriter.EVENT_OVERHEAD_BYTES;
+            }
+        }
+        request.share().need(bytes);
+        return parts;
+    }
+
+    private Future<List<PartOutcome>> begin(List<Part> parts, ManyRequest request) {
+        for (Part part : parts) {
+            try {
+                request.mustWrite().accept(part.stream());
+            } catch (Problem refusal) {
+                int line = part.events().get(0).line();
+                return Future.failedFuture(BodyReading.storedNothing(
+                        refusal.saying("line " + line + ": " + refusal.detail()).with("line", line)));
+            }
+        }
+        return new PartsUnderWay(parts, store, request.abandoned(), callers, clock).run();
+    }
+
+    /**
+     * Hashes the events of a part and nothing else, so that a retry may leave out other parts. Streams store the hash, so all versions must
+     * agree on it. One thread.
+     */
+    private static final class Hashes {
+        private final MessageDigest digest = BodyHash.digest();
+        private final ByteBuffer head = ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES);
+
+        BodyHash of(List<NewEvent> events) {
+            for (NewEvent event : events) {
+                byte[] type = event.type().getBytes(StandardCharsets.UTF_8);
+                digest.update(head.clear()
+                        .putLong(event.time())
+                        .putInt(type.length)
+                        .putInt(event.payload().length)
+                        .array());
+                digest.update(type);
+                digest.update(event.payload());
+            }
+            ByteBuffer hash = ByteBuffer.wrap(digest.digest());
+            return new BodyHash(hash.getLong(), hash.getLong());
+        }
+    }
+}

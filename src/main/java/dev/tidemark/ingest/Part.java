@@ -1,0 +1,34 @@
+package dev.tidemark.ingest;
+
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events for one stream out of a request for many: an ordinary append. The sender has checked the rights and the limits, and counts the
+ * memory.
+ *
+ * @param member see {@link AppendRequest#member}
+ * @param events at least one
+ * @param once makes the part exactly-once; null without a producer
+ * @param connection see {@link AppendRequest#connection}
+ * @param lifetimes for the stream, if the part creates it
+ */
+public record Part(
+        StreamName stream,
+        int member,
+        List<NewEvent> events,
+        @Nullable ProducerRequest once,
+        String connection,
+        Map<Setting, Object> lifetimes) {
+
+    /** The same part for the member of a spread stream that takes the events of this producer, or else of this connection. */
+    public Part forMemberAmong(int members) {
+        int chosen = StreamWriter.stripeOf(once == null ? null : once.producer(), connection, members);
+        return new Part(stream, chosen, events, once, connection, lifetimes);
+    }
+}

@@ -1,0 +1,98 @@
+package dev.tidemark.ingest;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * Runs the parts of one request side by side. Parts that begin in one turn of the event loop share a write to Redis, and so an fsync. Owned
+ * by the request's event loop.
+ */
+final class PartsUnderWay {
+    static final int UNDER_WAY_MAX = 256;
+    /** Time after which no further part begins. */
+    static final long BEGIN_MS_MAX = 10_000;
+
+    private final List<Part> parts;
+    private final Function<Part, Future<AppendResult>> store;
+    private final BooleanSupplier abandoned;
+    private final CallerContext callers;
+    private final Clock clock;
+    private final long untilNs;
+    private final PartOutcome[] outcomes;
+    private final Promise<List<PartOutcome>> all = Promise.promise();
+
+    private int begun;
+    private int ended;
+    /** True within {@link #goOn}. A part may end at once, and a thousand of these would overflow the stack. */
+    private boolean beginning;
+
+    PartsUnderWay(
+            List<Part> parts,
+            Function<Part, Future<AppendResult>> store,
+            BooleanSupplier abandoned,
+            CallerContext callers,
+            Clock clock) {
+        this.parts = parts;
+        this.store = store;
+        this.abandoned = abandoned;
+        this.callers = callers;
+        this.clock = clock;
+        untilNs = clock.monotonicNs() + BEGIN_MS_MAX * 1_000_000;
+        outcomes = new PartOutcome[parts.size()];
+    }
+
+    /** Never fails. */
+    Future<List<PartOutcome>> run() {
+        goOn();
+        return all.future();
+    }
+
+    private void goOn() {
+        if (beginning) {
+            return;
+        }
+        beginning = true;
+        boolean tooLate = begun < parts.size() && (abandoned.getAsBoolean() || clock.monotonicNs() - untilNs >= 0);
+        while (begun < parts.size() && (tooLate || begun - ended < UNDER_WAY_MAX)) {
+            int index = begun++;
+            Part part = parts.get(index);
+            // A large part waits for its turn, and may then end on another event loop.
+            callers.here(tooLate ? Future.failedFuture(notBegun(part)) : begin(part))
+                    .onComplete(
+                            result -> end(index, new PartOutcome.Stored(result)),
+                            failure -> end(index, PartOutcome.Failed.of(part.stream(), failure)));
+        }
+        beginning = false;
+        if (ended == parts.size()) {
+            all.complete(Arrays.asList(outcomes));
+        }
+    }
+
+    private Future<AppendResult> begin(Part part) {
+        try {
+            return store.apply(part);
+        } catch (RuntimeException e) {
+            return Future.failedFuture(e);
+        }
+    }
+
+    /** With a producer, an earlier try may have stored the part. */
+    private static Problem notBegun(Part part) {
+        return Problem.unavailable(
+                part.once() == null ? Problem.Stored.NO : Problem.Stored.UNKNOWN,
+                "the append wasn't begun, because those to other streams of the request took too long; send it again");
+    }
+
+    private void end(int index, PartOutcome outcome) {
+        outcomes[index] = outcome;
+        ended++;
+        goOn();
+    }
+}

@@ -1,0 +1,144 @@
+package dev.tidemark.ingest;
+
+import static dev.tidemark.support.client.Api.envelope;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Sample;
+import dev.tidemark.support.build.Smoke;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.load.FlightGateway;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code POST /v1/events} on one server. More kills: {@code -Dtidemark.rounds=20}. */
+class ManyAppendsIT {
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 2);
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of());
+
+    private final Api api = SERVER.api();
+
+    private static List<JsonObject> parts(int status, Api.Answer answer) {
+        assertEquals(status, answer.status(), answer::text);
+        return answer.json().getJsonArray("streams").stream()
+                .map(JsonObject.class::cast)
+                .toList();
+    }
+
+    private List<String> payloads(String stream) {
+        return api.payloads(Api.stream(stream) + "/events");
+    }
+
+    @Test
+    @Smoke
+    void eachStreamGetsItsLinesOnceHoweverARetryIsCut() {
+        assertEquals(201, api.put("s/striped", "{\"stripes\":4}").status());
+        assertEquals(
+                201, api.put("s/windowed", "{\"acceptance_window\":\"1s\"}").status());
+        List<String> lines = List.of(
+                envelope("s/new", 1), envelope("s/striped", 2), envelope("s/new", 3), envelope("s/windowed", 4));
+        List<JsonObject> first = parts(201, api.send(api.many("p", 5, lines)));
+        assertEquals(
+                List.of("s/new 2", "s/striped 1", "s/windowed 1"),
+                first.stream()
+                        .map(part -> part.getString("stream") + " " + part.getInteger("count"))
+                        .toList());
+
+        assertEquals(
+                first.get(1).getString("last"),
+                parts(200, api.send(api.many("p", 5, lines.subList(1, 2))))
+                        .get(0)
+                        .getString("last"));
+        parts(200, api.send(api.many("p", 5, lines)));
+        parts(201, api.send(api.many("p", 9, List.of(envelope("s/new", 5)))));
+        assertEquals(List.of("1", "3", "5"), payloads("s/new"));
+        assertEquals(List.of("2"), payloads("s/striped"));
+        assertEquals(List.of("4"), payloads("s/windowed"));
+        assertTrue(api.get("/metrics").text().contains("route=\"append_many\""));
+    }
+
+    @Test
+    void oneFinishedStreamFailsAlone() {
+        parts(201, api.send(api.many("", List.of("{\"stream\":\"f/42\",\"finish\":\"done\"}"))));
+        Api.Answer answer = api.send(api.many(
+                "", IntStream.range(0, 100).mapToObj(n -> envelope("f/" + n, n)).toList()));
+        List<JsonObject> parts = parts(409, answer);
+        assertEquals("urn:tidemark:problem:conflict", answer.json().getString("type"));
+        assertEquals("unknown", answer.json().getString("stored"));
+        JsonObject problem = parts.get(42).getJsonObject("problem");
+        assertEquals("urn:tidemark:problem:finished no", problem.getString("type") + " " + problem.getString("stored"));
+        IntStream.range(0, 100)
+                .filter(n -> n != 42)
+                .forEach(n -> assertEquals(
+                        List.of(parts.get(n).getString("last")),
+                        Api.ids(api.events(Api.stream("f/" + n) + "/events"))));
+        assertEquals(
+                "no",
+                api.send(api.many("", List.of(envelope("f/42", 1)))).json().getString("stored"));
+    }
+
+    @Test
+    void aRefusedRequestCreatesNothing() {
+        List<String> good = List.of(envelope("refused", 1));
+        assertRefused(400, "line 2, column", api.many("", List.of(good.get(0), "{\"stream\":\"b\",\"data\":}")));
+        assertRefused(400, "raise Producer-Epoch", api.many("", good).header("Idempotency-Key", "k"));
+        assertRefused(400, "leave Producer-Seq at 0", api.many("p", 0, good).setHeader("Producer-Seq", "1"));
+        assertRefused(400, "If-None-Match", api.many("", good).header("If-None-Match", "*"));
+        assertRefused(400, "finish_after_idle", api.many("?ack=archived", good));
+        assertRefused(415, "vnd.tidemark.events", api.many("", good).setHeader("Content-Type", "application/x-ndjson"));
+        assertEquals(404, api.get(Api.stream("refused")).status());
+    }
+
+    private void assertRefused(int status, String words, HttpRequest.Builder request) {
+        Api.Answer answer = api.send(request);
+        assertEquals(status, answer.status(), answer::text);
+        assertTrue(answer.json().getString("detail").contains(words), answer::text);
+    }
+
+    @Test
+    void aLargePackedBodySetsTheLifetimesOfNewStreams() throws IOException {
+        assertEquals(201, api.append("life/0", List.of("0")).status());
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+            for (int n = 0; n < 9_000; n++) {
+                gzip.write((envelope("life/" + n % 3, n) + "\n").getBytes(StandardCharsets.UTF_8));
+            }
+        }
+        List<JsonObject> parts = parts(
+                201,
+                api.send(api.many("?expire_after=1h", List.of())
+                        .header("Content-Encoding", "gzip")
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(packed.toByteArray()))));
+        assertTrue(parts.get(0).getString("hint").contains("keeps expire_after=none"), parts.get(0)::encode);
+        assertEquals(
+                "1h",
+                api.get(Api.stream("life/1")).json().getJsonObject("settings").getString("expire_after"));
+        assertEquals(IntStream.range(0, 3_000).mapToObj(n -> "" + (3 * n + 2)).toList(), payloads("life/2"));
+    }
+
+    @Test
+    void flightsAreStoredOnceAndInOrderWhileTheServerIsKilled(@TempDir Path dir) {
+        try (FlightGateway gateway = new FlightGateway(Sample.lines(Sample.flights(dir)), SERVER::sharedApi)) {
+            for (int round = 0; round < ROUNDS; round++) {
+                gateway.awaitProgress();
+                SERVER.killAndRestart();
+            }
+            gateway.awaitProgress();
+            gateway.assertAllStoredOnce();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package dev.tidemark.ingest;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.buffer.Buffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The course of a request for many streams, with parts that end when the test wants. */
+class ManyAppendsTest {
+    private static final ProducerHeaders PRODUCER = new ProducerHeaders("p", "7", "0", null);
+    private static final Problem FINISHED = new Problem(Problem.Kind.FINISHED, "finished");
+
+    private final List<Part> parts = new ArrayList<>();
+    private final List<Promise<AppendResult>> ends = new ArrayList<>();
+    private Function<Part, Future<AppendResult>> store = part -> {
+        parts.add(part);
+        ends.add(Promise.promise());
+        return ends.get(ends.size() - 1).future();
+    };
+    private long nowNs;
+    private boolean abandoned;
+
+    private final Clock clock = new Clock() {
+        @Override
+        public long wallMs() {
+            return 0;
+        }
+
+        @Override
+        public long monotonicNs() {
+            return nowNs;
+        }
+    };
+    private BodyMemory memory = new BodyMemory(32 << 20, clock);
+
+    private Future<List<PartOutcome>> append(ProducerHeaders producer, String body) {
+        Workers atOnce = new Workers() {
+            @Override
+            public <T> Future<T> call(Callable<T> blocking) {
+                try {
+                    return Future.succeededFuture(blocking.call());
+                } catch (Exception e) {
+                    return Future.failedFuture(e);
+                }
+            }
+        };
+        CallerContext here = Promise::promise;
+        return new ManyAppends(store, Limits.DEFAULT, atOnce, here, clock)
+                .append(new ManyRequest(
+                        "application/vnd.tidemark.events+ndjson",
+                        null,
+                        null,
+                        Buffer.buffer(body),
+                        memory.share(() -> {}),
+                        producer,
+                        "client#1",
+                        Map.of(),
+                        name -> {},
+                        () -> abandoned));
+    }
+
+    private static String streams(int count) {
+        return IntStream.range(0, count)
+                .mapToObj("{\"stream\":\"s%d\",\"data\":1}\n"::formatted)
+                .collect(Collectors.joining());
+    }
+
+    private static String failure(PartOutcome outcome) {
+        PartOutcome.Failed failed = (PartOutcome.Failed) outcome;
+        return failed.stream() + " " + failed.problem().kind() + " "
+                + failed.problem().fields().get("stored");
+    }
+
+    @Test
+    void eachPartThatEndsLetsAnotherBeginAndOutcomesKeepTheirPlaces() {
+        Future<List<PartOutcome>> all = append(ProducerHeaders.NONE, streams(PartsUnderWay.UNDER_WAY_MAX + 2));
+        assertEquals(PartsUnderWay.UNDER_WAY_MAX, parts.size());
+        ends.get(5).fail(new IllegalStateException("a defect"));
+        assertEquals(PartsUnderWay.UNDER_WAY_MAX + 1, parts.size());
+        for (int i = 1; i < ends.size(); i++) {
+            ends.get(i).tryFail(FINISHED);
+        }
+        assertFalse(all.isComplete());
+        ends.get(0).fail(Problem.unavailable(Problem.Stored.UNKNOWN, "no answer"));
+        assertEquals(
+                List.of("s0 UNAVAILABLE unknown", "s1 FINISHED no", "s5 INTERNAL unknown"),
+                List.of(
+                        failure(all.result().get(0)),
+                        failure(all.result().get(1)),
+                        failure(all.result().get(5))));
+    }
+
+    @Test
+    void noPartBeginsAfterTheClientHasLeft() {
+        assertEquals("s299 UNAVAILABLE no", lastPartAfter(ProducerHeaders.NONE, () -> abandoned = true));
+    }
+
+    @Test
+    void noPartBeginsLateAndThatOfAProducerMayBeStoredAlready() {
+        assertEquals(
+                "s299 UNAVAILABLE unknown",
+                lastPartAfter(PRODUCER, () -> nowNs += PartsUnderWay.BEGIN_MS_MAX * 1_000_000));
+    }
+
+    private String lastPartAfter(ProducerHeaders producer, Runnable change) {
+        Future<List<PartOutcome>> all = append(producer, streams(300));
+        change.run();
+        List.copyOf(ends).forEach(end -> end.fail(FINISHED));
+        assertEquals(PartsUnderWay.UNDER_WAY_MAX, parts.size());
+        return failure(all.result().get(299));
+    }
+
+    @Test
+    void partsMayFailAtOnce() {
+        store = part -> {
+            throw FINISHED;
+        };
+        assertEquals(
+                "s999 FINISHED no",
+                failure(append(PRODUCER, streams(Limits.PARTS_MAX)).result().get(999)));
+    }
+
+    /** Streams store the hash, so it must stay the same in later versions. */
+    @Test
+    void aPartsHashCoversItsOwnEventsAlone() {
+        BodyHash alone = hashOfLast("{\"stream\":\"a\",\"data\":12}");
+        assertEquals("6c3f8f30c580185a022521e1ab50dca2", alone.toString());
+        assertEquals(alone, hashOfLast(streams(2) + "{\"data\":12, \"stream\":\"a\"}"));
+        assertNotEquals(alone, hashOfLast("{\"stream\":\"a\",\"data\":1}\n{\"stream\":\"a\",\"data\":2}"));
+        assertNotEquals(alone, hashOfLast("{\"stream\":\"a\",\"text\":\"12\"}"));
+        assertNotEquals(alone, hashOfLast("{\"stream\":\"a\",\"data\":12,\"time\":1764440000000}"));
+    }
+
+    private BodyHash hashOfLast(String body) {
+        assertFalse(append(PRODUCER, body).isComplete());
+        return parts.get(parts.size() - 1).once().body();
+    }
+
+    @Test
+    void partsCountInTheMemoryForBodies() {
+        String body = streams(Limits.PARTS_MAX);
+        memory = new BodyMemory(10L * body.length(), clock);
+        Problem problem = (Problem) append(PRODUCER, body).cause();
+        assertEquals(Problem.Kind.OVERLOADED, problem.kind());
+        assertTrue(parts.isEmpty());
+    }
+}
