@@ -84,6 +84,16 @@ class OrderKeyTest extends OneGroup {
     }
 
     @Test
+    void aDueEventDoesNotWaitForALongSearch() {
+        byte[] large = ("\"" + "x".repeat(50_000) + "\"").getBytes(UTF_8);
+        IntStream.range(0, 200).forEach(i -> world.append(large, 0));
+        begin("b");
+        assertEquals("1x1", take("x", 2));
+        assertTrue(show().position().isBefore(world.position(200)));
+        assertEquals("201x1", take("y", 2));
+    }
+
+    @Test
     void waitingEventsComeFromMemoryUntilTheGroupRests() {
         begin("aaab");
         world.foldAll().trimAll().releaseAll();

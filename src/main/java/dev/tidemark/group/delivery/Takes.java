@@ -39,7 +39,7 @@ final class Takes {
     /** Time without takes after which the group lets go of the stream. */
     private static final long REST_MS = 5_000;
 
-    /** A filter's matches wait no longer than this many pages for more. */
+    /** A filter's matches, and events of free keys, wait no longer than this many pages for more. */
     private static final int SEARCH_PAGES = 16;
 
     /** Interval at which the position of a filter without matches is stored. */
@@ -335,14 +335,15 @@ final class Takes {
         return false;
     }
 
-    /** A take gets all that the stream had when the take came, up to its limits. Only a filter's search may be cut short, or any take while memory is short. */
+    /** A take gets all that the stream had when the take came, up to its limits. Only a search for matches or free keys may be cut short, or any take while memory is short. */
     private boolean needsPage(Waiting next, Feed ahead, int room, boolean hasNews) {
         if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
                 || (hasNews && !memory.hasSpare())) {
             return false;
         }
         long pages = reads - next.reads;
-        if (group.settings.filter() != null && (hasNews ? pages >= SEARCH_PAGES : next.overdue && pages > 0)) {
+        boolean filters = group.settings.filter() != null;
+        if (hasNews ? (filters || keySearch != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
             return false;
         }
         return ahead.endAsk < (hasNews || !next.waits() ? next.ask : ask);
