@@ -40,12 +40,17 @@ public record GroupInfo(
     /**
      * The pending events that have never been delivered.
      *
+     * @param passed number of those up to the position. The others, which only a move back leaves, count for {@code behind}
      * @param firstOther the lowest id of the other pending events; zero if there is none, and in a list of groups. The same goes for {@code lastOther}
      */
-    public record Waiting(long count, Position firstOther, Position lastOther) {}
+    public record Waiting(long count, long passed, Position firstOther, Position lastOther) {}
 
     public long waitingCount() {
         return waiting == null ? 0 : waiting.count;
+    }
+
+    public long passedWaitingCount() {
+        return waiting == null ? 0 : waiting.passed;
     }
 
     /** @param idleMs time since its last call */

@@ -94,6 +94,15 @@ class OrderKeyTest extends OneGroup {
     }
 
     @Test
+    void waitingEventsAfterThePositionAreNotPassed() {
+        begin("aaa");
+        assertEquals("1x1", take("x", 9));
+        assertEquals(2, show().passedWaitingCount());
+        now(groups.move(id, Start.EARLIEST));
+        assertEquals(List.of(2L, 0L, 3L), List.of(show().waitingCount(), show().passedWaitingCount(), show().behind()));
+    }
+
+    @Test
     void waitingEventsComeFromMemoryUntilTheGroupRests() {
         begin("aaab");
         world.foldAll().trimAll().releaseAll();

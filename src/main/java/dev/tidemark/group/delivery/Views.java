@@ -100,7 +100,14 @@ final class Views {
             return null;
         }
         NavigableMap<Position, Kept> pending = withOthers ? group.pending : new TreeMap<>();
-        return new GroupInfo.Waiting(keys.waiting(), firstDelivered(pending), firstDelivered(pending.descendingMap()));
+        long above = group.pending.tailMap(group.position, false).values().stream()
+                .filter(Kept::isWaiting)
+                .count();
+        return new GroupInfo.Waiting(
+                keys.waiting(),
+                keys.waiting() - above,
+                firstDelivered(pending),
+                firstDelivered(pending.descendingMap()));
     }
 
     private static Position firstDelivered(Map<Position, Kept> events) {

@@ -130,7 +130,7 @@ final class GroupViews {
     }
 
     private static void place(GroupInfo group, GroupLag ofPosition, ReplyWriter out) {
-        GroupLag lag = ofPosition.plus(group.waitingCount());
+        GroupLag lag = ofPosition.plus(group.passedWaitingCount());
         out.text("last-delivered-id").id(group.position());
         out.text("entries-read").numberOrNone(lag.read());
         out.text("lag").numberOrNone(lag.lag());
