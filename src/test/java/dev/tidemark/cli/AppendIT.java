@@ -158,6 +158,18 @@ class AppendIT {
     }
 
     @Test
+    void aRefusalOfALaterBatchDoesNotSayThatNothingWasStored() throws IOException {
+        server.answer(request -> stored.isEmpty()
+                ? keep(request)
+                : Answer.problem(409, "\"title\":\"Conflict\",\"detail\":\"it is finished; nothing was stored\""));
+        assertEquals(1, run.at(server, "append", "s", file(text(numbered(1_010)))));
+        assertEquals(
+                "tidemark: 409 conflict: it is finished. "
+                        + "Stored: 1000 events, up to line 1000, last id E1000; nothing after that\n",
+                run.err());
+    }
+
+    @Test
     void oneLineAboveALimitStopsTheRun() {
         server.answer(
                 request -> Answer.problem(

@@ -438,7 +438,9 @@ public final class AppendRun {
 
     /** The failure that ends the run, with what is stored. */
     CommandFailure ended(CommandFailure why) {
-        return new CommandFailure(why.exitCode(), inUnits(why.message()) + ". " + report());
+        // The server's remark is about one batch, and would contradict the report of the whole run.
+        String cause = why.message().replaceFirst("; nothing was stored$", "");
+        return new CommandFailure(why.exitCode(), inUnits(cause) + ". " + report());
     }
 
     /** Names the events that are stored for certain, and those that may be. */
