@@ -201,6 +201,34 @@ export interface Appended {
   finished?: true;
 }
 
+/** An event for {@link appendMany}. It has exactly one of `data`, `text`, `base64` and `finish`. */
+export interface Envelope {
+  stream: string;
+  /** Any JSON value. */
+  data?: unknown;
+  text?: string;
+  base64?: string;
+  /** Finishes the stream with this reason. No envelope of that stream may follow. */
+  finish?: string;
+  content_type?: string;
+  /** The time that the event claims. */
+  time?: Date | string | number | null;
+}
+
+export type AppendManyOptions = ServerOptions & Pick<AppendOptions, 'deadlineMs' | 'finishAfterIdle' | 'expireAfter' | 'maxQueuedBytes'>;
+
+export interface AppendedTo extends Appended {
+  stream: string;
+}
+
+/** The failure of {@link appendMany}. The fields of `Problem` are those of the first failed stream, and `stored` covers all streams. */
+export interface AppendManyError extends Problem {
+  /** Each stream without an acknowledgement, with its own `stored`. Missing if the call was refused before it was sent. */
+  failed?: (Problem & { stream: string })[];
+  /** The other streams. A new call must leave them out. */
+  appended?: AppendedTo[];
+}
+
 export interface Subscription {
   /** The place to resume from, as `after`. Undefined until the first connection. */
   readonly cursor: string | undefined;
@@ -351,6 +379,12 @@ export function append(stream: string, value: unknown, options?: AppendOptions):
 
 /** Appends 1 to 10,000 events next to each other, all or none. Tries again and fails as {@link append} does. */
 export function appendAll(stream: string, values: Iterable<unknown>, options?: AppendOptions): Promise<Appended>;
+
+/**
+ * Appends to up to 1,000 streams with one request. Each stream gets its events once, all or none, and in the order of the calls of this
+ * function. Resolves with one result for each stream, or rejects with an {@link AppendManyError} if any has failed.
+ */
+export function appendMany(envelopes: Iterable<Envelope>, options?: AppendManyOptions): Promise<AppendedTo[]>;
 
 /** Finishes a stream for good. The reason is `done` by default. Tries again and fails as {@link append} does. */
 export function finish(stream: string, reason?: string | null, options?: AppendOptions): Promise<Appended>;

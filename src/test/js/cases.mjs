@@ -52,6 +52,48 @@ export async function retriesStoreOnce({ append, appendAll, tail }, stream, { di
   same(answers.some(answer => answer.duplicate), true);
 }
 
+export async function manyStreamsGetTheirEventsOnceAndInOrder({ appendMany, tail }, stream, { direct, lossy, mute }) {
+  const [a, b] = [`${stream}/a`, `${stream}/b`];
+  const results = await Promise.all(numbers(12).map(n => appendMany([{ stream: a, data: n }, { stream: b, text: `${n}` }, { stream: a, data: -n }], lossy)));
+  same(results[0].map(result => [result.stream, result.count]), [[a, 2], [b, 1]]);
+  same(results.some(([first]) => first.duplicate), true);
+
+  await appendMany([{ stream: b, finish: 'done' }], direct);
+  const partly = await failureOf(appendMany([{ stream: a, data: 'last' }, { stream: b, data: 1 }], direct));
+  same([partly.problem, partly.stored, partly.appended.map(result => result.stream)], ['urn:tidemark:problem:finished', 'unknown', [a]]);
+  same(partly.failed.map(part => [part.stream, part.stored]), [[b, 'no']]);
+  const lost = await failureOf(appendMany([{ stream, data: 1 }], { ...mute, deadlineMs: 0 }));
+  same([lost.failed[0].stored, lost.message.endsWith(`'${stream}' (stored: unknown)`)], ['unknown', true]);
+  for (const bad of [[], [{ data: 1 }], [null], 'text', { [a]: [1] }, [{ stream: a }]]) same((await failureOf(appendMany(bad, direct))).stored, 'no');
+  same((await tail(a, 100, direct)).events.map(event => event.data), [...numbers(12).flatMap(n => [n, -n]), 'last']);
+}
+
+export async function onlyRetryablePartsAreSentAgain({ appendMany }, stream, { direct }) {
+  const stored = { last: 'EVT1' };
+  const failed = (status, stored) => ({ problem: { status, stored, retryable: status === 503, detail: 'because' } });
+  const responses = [
+    { status: 503, streams: [stored, failed(409, 'no'), failed(503, 'unknown'), failed(503, 'no')] },
+    { status: 409, streams: [failed(409, 'no'), stored] },
+    { status: 404, detail: 'there is nothing at /v1/events' },
+  ];
+  const requests = [];
+  const { fetch } = globalThis;
+  globalThis.fetch = async (address, { headers, body }) => {
+    requests.push([Number(headers['Producer-Epoch']), body.split('\n').map(line => JSON.parse(line).stream).join('')]);
+    const response = responses.shift();
+    return Response.json(response, { status: response.status });
+  };
+  try {
+    const failure = await failureOf(appendMany([...'abcd'].map(name => ({ stream: name, data: 1 })), direct));
+    same(failure.failed.map(part => [part.stream, part.stored]), [['b', 'no'], ['c', 'unknown']]);
+    const older = await failureOf(appendMany([{ stream: 'e', data: 1 }], direct));
+    same([older.stored, older.message.includes('upgrade the server')], ['no', true]);
+  } finally {
+    globalThis.fetch = fetch;
+  }
+  same(requests.map(([epoch, streams]) => `${epoch - requests[0][0]}${streams}`), ['0abcd', '0cd', '1e']);
+}
+
 export async function aFailureSaysWhetherEventsMayBeStored({ append, appendAll, tail }, stream, { direct, mute }) {
   const lost = await failureOf(append(stream, 'unanswered', { ...mute, deadlineMs: 300 }));
   same([lost.stored, lost.message.endsWith('may have been stored')], ['unknown', true]);

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _reader
 from ._connection import Connection, Token
+from ._many import Events, ManyOptions, Parts
 from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._values import Appended, Event, Stream, Tail
 from ._worker import ConsumeOptions, Worker
@@ -44,6 +45,13 @@ class AsyncClient:
     ) -> Coroutine[Any, Any, Appended]:
         """Stores events next to each other, all or none."""
         return self._writer.store_in_turn(Append(stream, values, options))
+
+    def append_many(self, events: Events, **options: Unpack[ManyOptions]) -> Coroutine[Any, Any, dict[str, Appended]]:
+        """Stores values for up to 1,000 streams with one request. Each stream gets its values once, all or none.
+
+        If some streams fail, the error has them in `failed`, and the others in `appended`.
+        """
+        return self._writer.many.store_in_turn(Parts(events, options))
 
     def finish(
         self, stream: str, reason: str | None = None, **options: Unpack[WriteOptions]

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from . import _reader
 from ._background import iterate, run, run_calling_back
 from ._connection import Connection, Token
+from ._many import Events, ManyOptions, Parts
 from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._values import Appended, Event, Stream, Tail
 from ._worker import ConsumeOptions, Worker
@@ -49,6 +50,13 @@ class Client:
     def append_all(self, stream: str, values: Iterable[object], **options: Unpack[AppendOptions]) -> Appended:
         """Stores events next to each other, all or none."""
         return run(self._writer.store(Append(stream, values, options)))
+
+    def append_many(self, events: Events, **options: Unpack[ManyOptions]) -> dict[str, Appended]:
+        """Stores values for up to 1,000 streams with one request. Each stream gets its values once, all or none.
+
+        If some streams fail, the error has them in `failed`, and the others in `appended`.
+        """
+        return run(self._writer.many.store(Parts(events, options)))
 
     def finish(self, stream: str, reason: str | None = None, **options: Unpack[WriteOptions]) -> Appended:
         """Closes a stream permanently. The default reason is "done"."""

@@ -2,7 +2,7 @@
 
 from typing import Any, Literal
 
-from ._values import Gap
+from ._values import Appended, Gap
 
 Stored = Literal["no", "unknown", "yes"]
 
@@ -17,6 +17,10 @@ class TidemarkError(Exception):
         self.status: int | None = self.problem.get("status")
         self.kind = _kind(self.problem)
         self.retryable = isinstance(self, Unavailable)
+        self.failed: dict[str, TidemarkError] = {}
+        """After `append_many`: the error of each stream that has failed, with its own `stored`."""
+        self.appended: dict[str, Appended] = {}
+        """After `append_many`: the results of the other streams."""
 
 
 class Unavailable(TidemarkError):

@@ -1,9 +1,10 @@
 """The formats of the HTTP API. Nothing here does I/O."""
 
 import base64
+import itertools
 import json
 import secrets
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any
@@ -47,6 +48,22 @@ def encode(values: Sequence[object], content_type: str | None) -> tuple[str, byt
     lines = values if plain else [_envelope(value, content_type) for value in values]
     # Half a surrogate pair becomes its JSON escape.
     return NDJSON if plain else ENVELOPES, _lines(lines).encode(errors="backslashreplace")
+
+
+def encode_parts(events: Mapping[str, Iterable[object]], content_type: str | None) -> dict[str, bytes]:
+    """The lines of each stream that has events, for a request for many."""
+    parts = {
+        stream: [
+            {"stream": stream, "data": value}
+            if content_type is None and not isinstance(value, BYTES)
+            else {"stream": stream} | _envelope(value, content_type)
+            for value in values
+        ]
+        for stream, values in events.items()
+    }
+    body = _lines([envelope for part in parts.values() for envelope in part]).encode(errors="backslashreplace")
+    lines = iter(body.split(b"\n"))
+    return {stream: b"\n".join(itertools.islice(lines, len(part))) for stream, part in parts.items() if part}
 
 
 def _lines(values: Sequence[object]) -> str:

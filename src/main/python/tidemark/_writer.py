@@ -12,6 +12,7 @@ from typing import Any, TypedDict
 
 from ._connection import Backoff, Connection, log
 from ._errors import NotFound, StreamReplaced, TidemarkError, Unavailable, is_absent_stream
+from ._many import ManyWriter
 from ._values import Appended
 from ._wire import BYTES, Json, cursor_at, encode, generation_of, is_final, path_of, written
 
@@ -107,6 +108,7 @@ class Writer:
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
+        self.many = ManyWriter(connection)
         self._producer = f"python-{uuid.uuid4()}"
         self._epochs = itertools.count()
         self._busy: dict[str, tuple[_Lane, asyncio.Task[None]]] = {}
@@ -140,6 +142,7 @@ class Writer:
     async def close(self) -> None:
         """Waits for all appends, and closes the connection."""
         try:
+            await self.many.drain()
             while self._busy:
                 await asyncio.wait([task for _, task in self._busy.values()])
         finally:

@@ -10,7 +10,7 @@ import { mayPass, pauseMs, sleep } from './retries.js';
 /** @import { Lane } from './lanes.js' */
 
 /** A try waits longer for its response by the time that a slow line takes for the body. */
-const SLOW_BYTES_PER_MS = 10;
+export const SLOW_BYTES_PER_MS = 10;
 /** Refusals that may be due to one call of several, or to their sum. */
 const CONTENT_REFUSALS = [400, 413, 422];
 
@@ -156,7 +156,7 @@ async function acknowledgementIn(answer) {
  * @param {any} failure of one try
  * @returns {boolean} true unless it is certain that this try stored nothing
  */
-function mayHaveStored(failure) {
+export function mayHaveStored(failure) {
   if (failure.stored) return failure.stored !== 'no';
   // Only Node.js tells that no connection was made.
   return failure.status ? failure.status >= 500 : !['ECONNREFUSED', 'ENOTFOUND'].includes(failure.cause?.code);

@@ -3,6 +3,7 @@ import { warnOnce } from './options.js';
 import { unusable } from './problems.js';
 
 export const NDJSON = 'application/x-ndjson';
+export const ENVELOPES = 'application/vnd.tidemark.events+ndjson';
 /** Types whose JSON lacks their content. */
 const NOT_FOR_JSON = /^(ArrayBuffer|Blob|File|Error|DOMException|Map|Set|Promise|ReadableStream|Response)$/;
 /** A value is searched deeply only if its JSON has a sign of those types, or of bytes. */
@@ -39,7 +40,7 @@ export function payloadOfAll(values, contentType, mayBeEmpty) {
   const isJson = contentType === undefined;
   const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
-  return { type: isJson ? NDJSON : 'application/vnd.tidemark.events+ndjson', body: lines.join('\n'), lines: isJson ? lines.length : 0 };
+  return { type: isJson ? NDJSON : ENVELOPES, body: lines.join('\n'), lines: isJson ? lines.length : 0 };
 }
 
 /**
@@ -47,7 +48,7 @@ export function payloadOfAll(values, contentType, mayBeEmpty) {
  * @param {string} name names the value in an error
  * @returns {string}
  */
-function jsonOf(value, name) {
+export function jsonOf(value, name) {
   const json = JSON.stringify(value);
   if (json === undefined) throw unusable(`${name} isn't JSON`);
   warnOfLoss(value, SUSPECT_JSON.test(json) ? SEARCH_DEPTH : 1);

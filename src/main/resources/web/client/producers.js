@@ -48,7 +48,7 @@ function lender(make) {
 }
 
 /** @returns {Producer} */
-function newProducer() {
+export function newProducer() {
   const random = globalThis.crypto?.getRandomValues(new Uint32Array(4)) ?? [Date.now(), Math.random(), Math.random()];
   return { id: `js-${random.join('-')}`, epoch: 0 };
 }

@@ -73,12 +73,18 @@ public final class NewEvent {
 
     /** Writes the event to {@code out} as one line of {@link #ENVELOPES}. */
     void writeEnvelope(ByteArrayOutputStream out) {
+        out.write('{');
+        writeMembers(out);
+    }
+
+    /** Writes the rest of an envelope's line, after the brace and any members that the caller has written. */
+    void writeMembers(ByteArrayOutputStream out) {
         boolean inline = contentType.equals(JSON) && !hasLineBreak() && JsonFields.isOneValue(payload);
         if (inline) {
-            ascii(out, "{\"data\":");
+            ascii(out, "\"data\":");
             out.writeBytes(payload);
         } else {
-            ascii(out, "{\"base64\":\"");
+            ascii(out, "\"base64\":\"");
             out.writeBytes(Base64.getEncoder().encode(payload));
             ascii(out, "\",\"content_type\":");
             out.writeBytes(JsonText.quote(contentType).getBytes(StandardCharsets.UTF_8));

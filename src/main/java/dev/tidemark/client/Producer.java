@@ -85,11 +85,9 @@ public final class Producer {
     }
 
     private Producer withLifetime(String setting, Duration idle) {
-        if (idle.toMillis() < 1_000) {
-            throw new IllegalArgumentException(setting + " is " + idle.toMillis() + " ms; allowed is a second or more");
-        }
+        String written = Lifetimes.written(setting, idle);
         return alone(() -> {
-            lifetimes.put(setting, idle.toMillis() + "ms");
+            lifetimes.put(setting, written);
             template = template(home, lifetimes, stream, id);
             return this;
         });

@@ -34,12 +34,14 @@ public final class TidemarkClient {
     private final Tries tries;
     private final Nodes nodes;
     private final Tails tails;
+    private final ManyWriter many;
 
     private TidemarkClient(Builder builder, Time time) {
         http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
         tries = new Tries(time, builder.deadline, builder.answerWithin, builder.retryIf);
         nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
+        many = new ManyWriter(http, tries);
     }
 
     /**
@@ -202,6 +204,25 @@ public final class TidemarkClient {
             throw new IllegalArgumentException("epochs and numbers begin at 0");
         }
         return new Producer(nodes, tries, stream, id, epoch, seq);
+    }
+
+    /**
+     * Appends to many streams with one request. Each stream gets its events once, all or none, and independently of the other streams. Only
+     * the streams that failed and can succeed are retried. Calls of this method run one at a time, in their order.
+     *
+     * @param events by stream: at most 1,000 streams, 10,000 events and 16 MiB (the server's defaults), and 2 MiB for one stream. Empty
+     *     lists are left out
+     * @return the acknowledgement of each stream
+     * @throws TidemarkException if any stream has failed; see {@link TidemarkException#failedStreams}. The others are stored, so a new call
+     *     must leave them out
+     */
+    public Map<String, Appended> appendMany(Map<String, ? extends List<NewEvent>> events) {
+        return appendMany(events, Lifetimes.defaults());
+    }
+
+    /** Appends as {@link #appendMany(Map)}, with lifetimes for the streams that the call creates. */
+    public Map<String, Appended> appendMany(Map<String, ? extends List<NewEvent>> events, Lifetimes lifetimes) {
+        return many.append(events, lifetimes);
     }
 
     // ---- reading

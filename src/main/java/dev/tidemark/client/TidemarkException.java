@@ -3,8 +3,10 @@ package dev.tidemark.client;
 import dev.tidemark.client.wire.JsonFields;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ public final class TidemarkException extends RuntimeException {
     public static final String RECREATED = "urn:tidemark:client:recreated";
 
     private static final long serialVersionUID = 1L;
+    private static final int STREAMS_SHOWN_MAX = 5;
     private static final long RETRY_AFTER_MS_MAX = 86_400_000;
 
     /** The outcome of a failed append, as far as known. */
@@ -54,6 +57,10 @@ public final class TidemarkException extends RuntimeException {
     private final @Nullable Stored stored;
     private final long retryAfterMs;
     private final transient @Nullable JsonFields fields;
+
+    // set before the exception is thrown
+    private transient @Nullable Map<String, TidemarkException> failedStreams;
+    private transient @Nullable Map<String, Appended> appendedStreams;
 
     private TidemarkException(
             int status,
@@ -136,6 +143,35 @@ public final class TidemarkException extends RuntimeException {
     /** A copy of this failure to throw where the caller waits, with this one as its cause. */
     TidemarkException with(@Nullable Stored what, String explanation) {
         return new TidemarkException(status, type, detail + explanation, retryable, what, 0, fields, this);
+    }
+
+    /** A copy of this failure that stands for a whole call of {@code appendMany}. */
+    TidemarkException ofStreams(Map<String, TidemarkException> failed, Map<String, Appended> appended) {
+        String names = failed.entrySet().stream()
+                .limit(STREAMS_SHOWN_MAX)
+                .map(part -> "'" + part.getKey() + "' (stored: "
+                        + (part.getValue().stored == Stored.NO ? "no" : "unknown") + ")")
+                .collect(Collectors.joining(", ", "", failed.size() > STREAMS_SHOWN_MAX ? ", …" : ""));
+        boolean nothing = appended.isEmpty() && failed.values().stream().allMatch(part -> part.stored == Stored.NO);
+        TidemarkException all = with(
+                nothing ? Stored.NO : Stored.UNKNOWN,
+                "; " + failed.size() + " of " + (failed.size() + appended.size()) + " streams failed: " + names);
+        all.failedStreams = failed;
+        all.appendedStreams = appended;
+        return all;
+    }
+
+    /**
+     * After {@link TidemarkClient#appendMany}: the failure of each stream that has no acknowledgement, with its own {@link #stored}. Empty
+     * after other calls, and after this exception was serialized.
+     */
+    public Map<String, TidemarkException> failedStreams() {
+        return failedStreams == null ? Map.of() : failedStreams;
+    }
+
+    /** After {@link TidemarkClient#appendMany}: the acknowledgements of the streams that aren't among {@link #failedStreams}. */
+    public Map<String, Appended> appendedStreams() {
+        return appendedStreams == null ? Map.of() : appendedStreams;
     }
 
     /** True if the server has refused one of these parameters or fields. */

@@ -43,6 +43,8 @@ class JavaScriptIT {
 
     private static final List<String> EVERYWHERE = List.of(
             "retriesStoreOnce",
+            "manyStreamsGetTheirEventsOnceAndInOrder",
+            "onlyRetryablePartsAreSentAgain",
             "aFailureSaysWhetherEventsMayBeStored",
             "optionsThatFetchRefusesFailAtOnce",
             "misspeltOptionsAreNamed",

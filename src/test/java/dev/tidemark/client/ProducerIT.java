@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -279,5 +281,70 @@ class ProducerIT {
         assertEquals(TidemarkException.NOT_UNDERSTOOD, end.type());
         assertEquals(Stored.UNKNOWN, end.stored());
         assertTrue(producer.inDoubt());
+    }
+
+    // ---- many streams
+
+    private static Map<String, List<NewEvent>> oneEventFor(String... streams) {
+        Map<String, List<NewEvent>> events = new LinkedHashMap<>();
+        List.of(streams).forEach(stream -> events.put(stream, List.of(NewEvent.json("1"))));
+        return events;
+    }
+
+    private static Answer parts(int status, String... outcomes) {
+        return problem(
+                status, "\"retryable\":" + (status == 503) + ",\"streams\":[" + String.join(",", outcomes) + "]");
+    }
+
+    private static String failed(int status, String stored) {
+        return "{\"problem\":"
+                + problem(status, "\"retryable\":" + (status == 503) + ",\"stored\":\"" + stored + "\"")
+                        .body() + "}";
+    }
+
+    private static Map<String, TidemarkException.Stored> stored(TidemarkException e) {
+        return e.failedStreams().entrySet().stream()
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, part -> part.getValue().stored()));
+    }
+
+    @Test
+    void onlyTheRetryablePartsOfARequestAreSentAgainAndDoubtStays() {
+        TidemarkClient client = TidemarkClient.builder(server.url()).build(time);
+        answers(
+                BUSY,
+                parts(503, ACK, failed(409, "no"), failed(503, "unknown"), failed(503, "no")),
+                parts(503, failed(409, "no"), failed(503, "no")),
+                Answer.json(201, "{\"streams\":[" + ACK + "]}"),
+                Answer.json(201, "{\"streams\":[" + ACK + "]}"));
+        TidemarkException e =
+                assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b", "c", "d")));
+        assertEquals(Map.of("b", TidemarkException.Stored.NO, "c", TidemarkException.Stored.UNKNOWN), stored(e));
+        assertEquals(List.of("a", "d"), List.copyOf(e.appendedStreams().keySet()));
+        assertEquals("409 because; 2 of 4 streams failed: 'b' (stored: no), 'c' (stored: unknown)", e.getMessage());
+
+        assertEquals("EVT2", client.appendMany(oneEventFor("e")).get("e").last());
+        assertEquals(
+                List.of("0 0 abcd", "0 0 abcd", "0 0 cd", "0 0 d", "1 0 e"),
+                server.requests().stream()
+                        .map(request -> request.producer().split(" ", 2)[1] + " "
+                                + request.body().replaceAll("\\{\"stream\":\"(.)\",\"data\":1}\n", "$1"))
+                        .toList());
+    }
+
+    @Test
+    void aRequestForManyStreamsThatFailsAsAWholeNamesThemAll() {
+        TidemarkClient client = TidemarkClient.builder(server.url()).build(time);
+        answers(problem(404, "\"retryable\":false"), STORED);
+        TidemarkException older = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b")));
+        assertTrue(older.getMessage().contains("upgrade the server"), older::getMessage);
+        assertEquals(TidemarkException.Stored.NO, older.stored());
+        TidemarkException other = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a")));
+        assertEquals(TidemarkException.NOT_UNDERSTOOD, other.type());
+
+        server.answer(request -> MAYBE);
+        TidemarkException late = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b")));
+        assertEquals(
+                Map.of("a", TidemarkException.Stored.UNKNOWN, "b", TidemarkException.Stored.UNKNOWN), stored(late));
     }
 }

@@ -4,6 +4,9 @@ import static dev.tidemark.support.client.Api.envelope;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.client.Lifetimes;
+import dev.tidemark.client.NewEvent;
+import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.build.Smoke;
@@ -15,8 +18,11 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
@@ -128,6 +134,33 @@ class ManyAppendsIT {
                 "1h",
                 api.get(Api.stream("life/1")).json().getJsonObject("settings").getString("expire_after"));
         assertEquals(IntStream.range(0, 3_000).mapToObj(n -> "" + (3 * n + 2)).toList(), payloads("life/2"));
+    }
+
+    @Test
+    void theJavaClientsThreadsTakeTurns() {
+        TidemarkClient client = TidemarkClient.at(SERVER.url());
+        Lifetimes hour = Lifetimes.defaults().expireAfter(Duration.ofHours(1));
+        IntStream.range(0, 8)
+                .mapToObj(n -> CompletableFuture.supplyAsync(
+                        () -> client.appendMany(
+                                Map.of(
+                                        "java/a",
+                                        List.of(NewEvent.json("" + n)),
+                                        "java/\"b",
+                                        List.of(NewEvent.json("[\n" + n + "]"))),
+                                hour),
+                        task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        assertEquals(8, Set.copyOf(payloads("java/a")).size());
+        assertEquals(
+                payloads("java/a"),
+                payloads("java/\"b").stream()
+                        .map(array -> array.replaceAll("\\D", ""))
+                        .toList());
+        assertEquals(
+                "1h",
+                api.get(Api.stream("java/a")).json().getJsonObject("settings").getString("expire_after"));
     }
 
     @Test

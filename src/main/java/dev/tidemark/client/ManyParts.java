@@ -1,0 +1,160 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.JsonText;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.CharsetEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of one call of {@link TidemarkClient#appendMany}, and their outcomes over all tries. One thread. */
+final class ManyParts {
+    /** The events for one stream. */
+    private static final class Part {
+        final String stream;
+        final byte[] lines;
+
+        @Nullable
+        Appended appended;
+
+        @Nullable
+        TidemarkException failure;
+        /** True once any try may have stored the events. */
+        boolean inDoubt;
+
+        Part(String stream, List<NewEvent> events) {
+            this.stream = stream;
+            byte[] head = ("{\"stream\":" + JsonText.quote(stream) + ",").getBytes(StandardCharsets.UTF_8);
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            for (NewEvent event : events) {
+                out.writeBytes(head);
+                event.writeMembers(out);
+            }
+            lines = out.toByteArray();
+        }
+
+        boolean isOpen() {
+            return appended == null && (failure == null || failure.retryable());
+        }
+
+        void failed(TidemarkException e) {
+            failure = e;
+            inDoubt |= Tries.mayHaveStored(e);
+        }
+    }
+
+    private final List<Part> parts = new ArrayList<>();
+
+    ManyParts(Map<String, ? extends List<NewEvent>> events) {
+        CharsetEncoder utf8 = StandardCharsets.UTF_8.newEncoder();
+        events.forEach((stream, own) -> {
+            if (!utf8.canEncode(stream)) {
+                throw new IllegalArgumentException("a stream's name has half of a surrogate pair");
+            }
+            if (!own.isEmpty()) {
+                parts.add(new Part(stream, own));
+            }
+        });
+        if (parts.isEmpty()) {
+            throw new IllegalArgumentException("nothing to append");
+        }
+    }
+
+    /**
+     * Sends the parts that are neither stored nor refused for good.
+     *
+     * @param post sends a body, and returns that of a successful response
+     * @return these parts; throws if any has failed
+     */
+    ManyParts tryOpen(UnaryOperator<byte[]> post) {
+        List<Part> open = parts.stream().filter(Part::isOpen).toList();
+        ByteArrayOutputStream body = new ByteArrayOutputStream(
+                open.stream().mapToInt(part -> part.lines.length).sum());
+        open.forEach(part -> body.writeBytes(part.lines));
+        try {
+            byte[] response = post.apply(body.toByteArray());
+            return TidemarkException.understood(
+                    "the server's answer isn't an acknowledgement",
+                    () -> note(open, JsonFields.of(response).array("streams")));
+        } catch (TidemarkException e) {
+            String outcomes = e.field("streams");
+            if (outcomes != null) {
+                var unused = TidemarkException.understood(
+                        "the server's answer isn't Tidemark's",
+                        () -> note(open, JsonFields.elements(outcomes.getBytes(StandardCharsets.UTF_8))));
+                throw e;
+            }
+            TidemarkException all = e.status() == 404
+                    ? e.with(
+                            Stored.NO,
+                            "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the URL")
+                    : e;
+            open.forEach(part -> part.failed(all));
+            throw all;
+        }
+    }
+
+    private ManyParts note(List<Part> sent, List<byte[]> outcomes) {
+        if (outcomes.size() != sent.size()) {
+            throw new JsonFields.Malformed("it has " + outcomes.size() + " streams instead of " + sent.size());
+        }
+        for (int i = 0; i < sent.size(); i++) {
+            JsonFields outcome = JsonFields.of(outcomes.get(i));
+            byte[] problem = outcome.raw("problem");
+            if (problem == null) {
+                sent.get(i).appended = Appended.of(outcome);
+            } else {
+                sent.get(i)
+                        .failed(TidemarkException.ofAnswer(
+                                (int) JsonFields.of(problem).number("status", 0), 0, problem));
+            }
+        }
+        return this;
+    }
+
+    /** The acknowledgements, after a try that has succeeded. Throws if an earlier one had a part refused. */
+    Map<String, Appended> result() {
+        for (Part part : parts) {
+            if (part.appended == null) {
+                throw failure(Objects.requireNonNull(part.failure));
+            }
+        }
+        return appended();
+    }
+
+    private Map<String, Appended> appended() {
+        Map<String, Appended> appended = new LinkedHashMap<>();
+        for (Part part : parts) {
+            if (part.appended != null) {
+                appended.put(part.stream, part.appended);
+            }
+        }
+        return Collections.unmodifiableMap(appended);
+    }
+
+    /** The failure of the call. {@code last} has ended the tries, and stands for the parts that have no failure of their own. */
+    TidemarkException failure(TidemarkException last) {
+        Map<String, TidemarkException> failed = new LinkedHashMap<>();
+        for (Part part : parts) {
+            if (part.appended == null) {
+                boolean inDoubt =
+                        part.inDoubt || (part.isOpen() && last.type().equals(TidemarkException.NOT_UNDERSTOOD));
+                failed.put(
+                        part.stream,
+                        Objects.requireNonNullElse(part.failure, last).with(inDoubt ? Stored.UNKNOWN : Stored.NO, ""));
+            }
+        }
+        TidemarkException cause = last.type().equals(TidemarkException.INTERRUPTED) || failed.isEmpty()
+                ? last
+                : failed.values().iterator().next();
+        return cause.ofStreams(Collections.unmodifiableMap(failed), appended());
+    }
+}

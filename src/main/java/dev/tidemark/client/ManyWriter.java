@@ -1,0 +1,50 @@
+package dev.tidemark.client;
+
+import java.net.http.HttpRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The producer behind {@link TidemarkClient#appendMany}. A stream doesn't see every request, so each has the next epoch and the number 0.
+ * Any thread; calls run one at a time, in their order.
+ */
+final class ManyWriter {
+    private final Http http;
+    private final Tries tries;
+    private final String id = "client-" + UUID.randomUUID();
+    private final ReentrantLock oneAtATime = new ReentrantLock(true);
+
+    // guarded by oneAtATime
+    private long epoch;
+
+    ManyWriter(Http http, Tries tries) {
+        this.http = http;
+        this.tries = tries;
+    }
+
+    Map<String, Appended> append(Map<String, ? extends List<NewEvent>> events, Lifetimes lifetimes) {
+        ManyParts parts = new ManyParts(events);
+        try {
+            oneAtATime.lockInterruptibly();
+        } catch (InterruptedException e) {
+            throw parts.failure(Http.interrupted(e));
+        }
+        try {
+            HttpRequest.Builder request = http.request(lifetimes.query, "events")
+                    .header("Content-Type", NewEvent.ENVELOPES)
+                    .header("Producer-Id", id)
+                    .header("Producer-Epoch", Long.toString(epoch++))
+                    .header("Producer-Seq", "0");
+            var unused = tries.append(within ->
+                    parts.tryOpen(body -> http.call(request.POST(HttpRequest.BodyPublishers.ofByteArray(body)), within)
+                            .body()));
+        } catch (TidemarkException last) {
+            throw parts.failure(last);
+        } finally {
+            oneAtATime.unlock();
+        }
+        return parts.result();
+    }
+}

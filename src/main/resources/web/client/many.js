@@ -1,0 +1,147 @@
+// Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
+import { mayHaveStored, SLOW_BYTES_PER_MS } from './batches.js';
+import { asError, Call } from './calls.js';
+import { refuseUnknown, withoutNulls } from './options.js';
+import { ENVELOPES, jsonOf } from './payloads.js';
+import { unusable } from './problems.js';
+import { newProducer } from './producers.js';
+import { ANSWER_MS, ask, redirectOf, streamsAddress } from './requests.js';
+import { mayPass, pauseMs, sleep } from './retries.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes'];
+const FAILED_SHOWN_MAX = 5;
+
+/** @typedef {{stream: string, lines: string[], inDoubt: boolean, appended?: Api.AppendedTo, failure?: any}} Part */
+
+/** @type {Map<string, {producer: import('./producers.js').Producer, last: Promise<void>}>} by server; each has one request under way */
+const manyWriters = new Map();
+
+/** @type {typeof Api.appendMany} */
+export function appendMany(envelopes, given) {
+  try {
+    const options = withoutNulls(given);
+    refuseUnknown(options, MANY_OPTIONS);
+    const parts = partsOf(envelopes);
+    // The route lies beside /v1/streams.
+    const address = streamsAddress(options.url, '/../events', { finish_after_idle: options.finishAfterIdle, expire_after: options.expireAfter });
+    const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0 }, options);
+    const server = address.origin + address.pathname;
+    const writer = manyWriters.get(server) ?? { producer: newProducer(), last: Promise.resolve() };
+    manyWriters.set(server, writer);
+    writer.last = writer.last.then(() => sendParts(address, parts, call, writer.producer));
+    return /** @type {Promise<any>} */ (call.result);
+  } catch (failure) {
+    return Promise.reject(Object.assign(asError(failure), { stored: 'no' }));
+  }
+}
+
+/**
+ * @param {Iterable<Api.Envelope>} envelopes
+ * @returns {Part[]} in the order of their first envelopes
+ */
+function partsOf(envelopes) {
+  if (typeof envelopes === 'string' || !envelopes?.[Symbol.iterator]) throw unusable('appendMany takes an array such as [{ stream, data }]');
+  /** @type {Map<string, Part>} */
+  const parts = new Map();
+  Array.from(envelopes).forEach((envelope, at) => {
+    const stream = envelope?.stream;
+    if (typeof stream !== 'string') throw unusable(`the envelope at index ${at} has no 'stream'`);
+    const part = parts.get(stream) ?? { stream, lines: [], inDoubt: false };
+    parts.set(stream, part);
+    part.lines.push(jsonOf(envelope, `the envelope at index ${at}`));
+  });
+  if (parts.size === 0) throw new RangeError('there is nothing to append');
+  return [...parts.values()];
+}
+
+/** @param {Part[]} parts */
+function bodyOfParts(parts) {
+  return parts.flatMap(part => part.lines).join('\n');
+}
+
+/**
+ * Tries until each part is stored, refused for good, or out of time. Never rejects.
+ *
+ * @param {URL} address
+ * @param {Part[]} parts
+ * @param {Call} call
+ * @param {import('./producers.js').Producer} producer
+ */
+async function sendParts(address, parts, call, producer) {
+  const headers = { 'Content-Type': ENVELOPES, 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+  for (let open = parts, failures = 0; open.length > 0; failures++) {
+    const body = open.length === parts.length ? call.payload.body : bodyOfParts(open);
+    // The server begins parts for as long as an ordinary append may take.
+    const signal = AbortSignal.timeout(2 * ANSWER_MS + Math.ceil(call.bytes / SLOW_BYTES_PER_MS));
+    const askedMs = await tryParts(open, () => ask(address, call.options.token, { method: 'POST', headers, body, signal }));
+    open = open.filter(part => !part.appended && mayPass(part.failure));
+    const pause = Math.min(askedMs, Math.max(0, call.until - Date.now()) / 2) + pauseMs(failures) / 5;
+    if (open.length === 0 || !(Date.now() + pause < call.until)) break;
+    await sleep(pause);
+    // A page may have slept for longer than the server remembers.
+    if (Date.now() > call.until + ANSWER_MS) break;
+  }
+  settleParts(parts, call);
+}
+
+/**
+ * Notes the outcome of one try in each part.
+ *
+ * @param {Part[]} parts
+ * @param {() => Promise<Response>} post
+ * @returns {Promise<number>} the pause that the server asks for, in milliseconds
+ */
+async function tryParts(parts, post) {
+  /** @type {any} */
+  let response;
+  try {
+    response = await outcomesIn(await post(), parts.length);
+  } catch (failure) {
+    response = failure;
+  }
+  const hasOutcomes = response.streams?.length === parts.length;
+  if (!hasOutcomes && response.status === 404) {
+    response.message += "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the option 'url'";
+  }
+  parts.forEach((part, at) => {
+    const outcome = hasOutcomes ? response.streams[at] : { problem: response };
+    if (!outcome.problem) {
+      part.appended = outcome;
+      return;
+    }
+    part.failure = hasOutcomes ? Object.assign(new Error(outcome.problem.detail), outcome.problem, { problem: outcome.problem.type }) : response;
+    part.inDoubt ||= mayHaveStored(part.failure);
+  });
+  return response.retry_after_ms ?? 0;
+}
+
+/**
+ * @param {Response} answer with a status of success, which alone proves nothing
+ * @param {number} count of the parts that were sent
+ * @returns {Promise<{streams: Api.AppendedTo[]}>}
+ */
+async function outcomesIn(answer, count) {
+  const fields = /json/.test(answer.headers.get('Content-Type') ?? '') ? await answer.json() : undefined;
+  if (fields?.streams?.length === count && fields.streams.every((/** @type {any} */ part) => typeof part?.last === 'string')) return fields;
+  throw Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored: 'unknown' });
+}
+
+/**
+ * @param {Part[]} parts
+ * @param {Call} call
+ */
+function settleParts(parts, call) {
+  const appended = parts.flatMap(part => part.appended ?? []);
+  const failed = parts.filter(part => !part.appended).map(({ stream, failure, inDoubt }) => (
+    Object.assign(new Error(failure.message, { cause: failure.cause }), failure, { stream, stored: inDoubt ? 'unknown' : 'no' })));
+  if (failed.length === 0) return call.settle(/** @type {any} */ (appended));
+  const names = failed.slice(0, FAILED_SHOWN_MAX).map(({ stream, stored }) => `'${stream}' (stored: ${stored})`);
+  if (failed.length > FAILED_SHOWN_MAX) names.push('…');
+  const message = `${failed[0].message}; ${failed.length} of ${parts.length} streams failed: ${names.join(', ')}`;
+  const stored = appended.length === 0 && failed.every(part => part.stored === 'no') ? 'no' : 'unknown';
+  const error = Object.assign(new Error(message, { cause: failed[0].cause }), failed[0], { message, stored, failed, appended });
+  delete error.stream;
+  call.settle(Promise.reject(error));
+}
