@@ -67,6 +67,13 @@ public final class Compare {
         String head = machine + ", appendfsync " + options.fsyncs().get(0) + ". " + options.aboutPayloads()
                 + "\n\n```\n" + command + "\n```\n";
         switch (options.part()) {
+            case "streams" -> {
+                StreamsRun run = new StreamsRun(options);
+                finish(run.run("## Many busy streams\n\n" + head));
+                if (!run.failures().isEmpty()) {
+                    throw new IOException("failed: " + String.join("; ", run.failures()));
+                }
+            }
             case "start" -> finish(new StartRun(options).run("## Start and rest\n\n" + head));
             case "fresh" -> finish(new FreshRun(options).run("## A fresh server\n\n" + head));
             case "archive" -> finish(new ArchiveRun(options).run("## Archive\n\n" + head));

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * What to compare, from the command line.
@@ -36,7 +37,8 @@ import java.util.stream.Collectors;
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
- * @param sustainedSeconds length of the sustained run into the archive
+ * @param busy what else {@code --streams} measures
+ * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
  * @param events how many events the archive holds at least when it is read
  * @param write whether to write them also of a part
  */
@@ -60,6 +62,7 @@ record CompareOptions(
         String part,
         int streams,
         List<Integer> streamCounts,
+        Busy busy,
         int sustainedSeconds,
         int events,
         boolean write) {
@@ -67,7 +70,18 @@ record CompareOptions(
     private static final List<String> FSYNCS = List.of("always", "everysec", "no");
     private static final List<String> DEFAULT_FSYNCS = List.of("always", "everysec");
 
+    private static final int STREAMS_MAX = 100_000;
+    private static final int PARTITIONS_MAX = 1_000;
+
     private static final Map<String, String> DEFAULTS = defaults();
+
+    /**
+     * @param shapes of {@link StreamsRun#SHAPES}
+     * @param batches the table's sizes of a batch
+     * @param partitions numbers of partitions that Kafka is tried with
+     * @param manyCounts numbers of streams that {@code POST /v1/events} goes to
+     */
+    record Busy(List<String> shapes, List<Integer> batches, List<Integer> partitions, List<Integer> manyCounts) {}
 
     private static Map<String, String> defaults() {
         Map<String, String> defaults = new LinkedHashMap<>();
@@ -89,7 +103,11 @@ record CompareOptions(
         defaults.put("build", "loadtest/target");
         defaults.put("results", "loadtest/RESULTS.md");
         defaults.put("streams", "1000");
-        defaults.put("stream-counts", "1,100,10000");
+        defaults.put("stream-counts", "1,100,1000,10000");
+        defaults.put("shapes", String.join(",", StreamsRun.SHAPES));
+        defaults.put("batches", "1,10,100");
+        defaults.put("partitions", "1,4,16");
+        defaults.put("many-counts", "1000");
         defaults.put("sustained", "300");
         defaults.put("events", "10000000");
         return defaults;
@@ -120,6 +138,12 @@ record CompareOptions(
               --write                write it of a part too
 
             Other runs, each of which writes its own part with --write:
+              --streams              without a number: many busy streams. Tidemark's turns take --jit 20 and --sustained 30 seconds; --rounds is 1
+                --shapes LIST        of table,many,groups,backlog; the backlog has --events 2000000
+                --stream-counts LIST the table's numbers of streams; default 1,100,1000,10000
+                --batches LIST       the table's sizes of a batch; default 1,10,100
+                --partitions LIST    Kafka is shown with the best of these; default 1,4,16
+                --many-counts LIST   numbers of streams for POST /v1/events; default 1000
               --start                time to ready with --streams 1000 on disk, and CPU of an idle server
               --fresh                rate of a server that has just started, in as many periods of 3 s as --jit says
               --archive              bytes an event in archive and tier, fold rate, reads of --events 10000000, a run of --sustained 300 seconds
@@ -134,7 +158,7 @@ record CompareOptions(
               --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
               --many-cluster         young streams: the pause after the kill of a node with 100 and with --streams 100000, with and without
                                      the tier, and the requests to S3 of a tenth as many slow streams in --sustained 120 seconds, beside --old
-              --growth               cost by number of streams (--stream-counts 1,100,10000), size of the archive (up to --events) and number of subscribers
+              --growth               cost by size of the archive (up to --events) and number of subscribers
             """.formatted(Job.words(), String.join(",", PEERS));
 
     /** @throws IllegalArgumentException saying what is wrong with the options */
@@ -158,6 +182,12 @@ record CompareOptions(
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
         }
+        boolean busy = IntStream.range(0, arguments.length)
+                .anyMatch(i -> arguments[i].equals("--streams") && namesPart(arguments, i));
+        if (busy) {
+            values.putAll(
+                    Map.of("rounds", "1", "jit", "20", "sustained", "30", "events", "2000000", "payloads", "quakes"));
+        }
         boolean write = false;
         String part = ResultsFile.COMPARISON;
         for (int i = 0; i < arguments.length; i++) {
@@ -167,9 +197,10 @@ record CompareOptions(
             }
             if (arguments[i].equals("--quick")) {
                 values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1", "jit", "1"));
+                values.putAll(busy ? Map.of("sustained", "2", "events", "20000") : Map.of());
                 continue;
             }
-            if (ResultsFile.PARTS.stream().map("--"::concat).anyMatch(arguments[i]::equals)) {
+            if (namesPart(arguments, i)) {
                 part = arguments[i].substring(2);
                 continue;
             }
@@ -186,6 +217,13 @@ record CompareOptions(
             values.put("payloads", "flights"); // because the filters name airports
         }
         return of(values, part, write);
+    }
+
+    /** With a number after it, {@code --streams} is an option of other runs. */
+    private static boolean namesPart(String[] arguments, int i) {
+        boolean hasValue = i + 1 < arguments.length && !arguments[i + 1].startsWith("--");
+        return ResultsFile.PARTS.stream().map("--"::concat).anyMatch(arguments[i]::equals)
+                && !(arguments[i].equals("--streams") && hasValue);
     }
 
     private static CompareOptions of(Map<String, String> values, String part, boolean write) {
@@ -215,7 +253,12 @@ record CompareOptions(
                 Path.of(value(values, "results")),
                 part,
                 atLeastOne(values, "streams"),
-                streamCounts(value(values, "stream-counts")),
+                numbers(values, "stream-counts", STREAMS_MAX),
+                new Busy(
+                        words(values, "shapes", StreamsRun.SHAPES),
+                        numbers(values, "batches", Events.BATCH_MAX),
+                        numbers(values, "partitions", PARTITIONS_MAX),
+                        numbers(values, "many-counts", STREAMS_MAX)),
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);
@@ -234,9 +277,12 @@ record CompareOptions(
         return jar;
     }
 
-    private static List<Integer> streamCounts(String text) {
-        if (!text.matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")) {
-            throw new IllegalArgumentException("--stream-counts is '" + text + "'; such as 1,100,10000");
+    private static List<Integer> numbers(Map<String, String> values, String name, int max) {
+        String text = value(values, name);
+        if (!text.matches("[1-9]\\d{0,8}(,[1-9]\\d{0,8})*")
+                || Arrays.stream(text.split(",")).anyMatch(number -> Integer.parseInt(number) > max)) {
+            throw new IllegalArgumentException(
+                    "--" + name + " is '" + text + "'; allowed are numbers from 1 to " + max + ", such as 1,10");
         }
         return Arrays.stream(text.split(",")).map(Integer::valueOf).toList();
     }

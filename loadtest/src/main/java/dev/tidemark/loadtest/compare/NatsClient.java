@@ -44,9 +44,14 @@ final class NatsClient {
     }
 
     void createStream() throws IOException, InterruptedException {
+        createStream(stream);
+    }
+
+    /** @param subjects may have wildcards */
+    void createStream(String subjects) throws IOException, InterruptedException {
         StreamConfiguration configuration = StreamConfiguration.builder()
                 .name(stream)
-                .subjects(stream)
+                .subjects(subjects)
                 .storageType(StorageType.File)
                 .build();
         Connection connection = Nats.connect(url);

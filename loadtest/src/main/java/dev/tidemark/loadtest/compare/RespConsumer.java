@@ -20,13 +20,26 @@ final class RespConsumer implements Consumer {
 
     /** Makes a group at the earliest entry of a key. */
     static Group create(SocketAddress server, String key, String group, int batch) throws IOException {
+        return create(server, key, group, List.of("COUNT", "" + batch));
+    }
+
+    /** The same, with consumers that wait up to a quarter of a second for entries. */
+    static Group waiting(SocketAddress server, String key, String group, int batch) throws IOException {
+        return create(server, key, group, List.of("COUNT", "" + batch, "BLOCK", "250"));
+    }
+
+    private static Group create(SocketAddress server, String key, String group, List<String> options)
+            throws IOException {
         try (Redis redis = new Redis(server)) {
-            Object unused = redis.call("XGROUP", "CREATE", key, group, "0");
+            Object unused = redis.call("XGROUP", "CREATE", key, group, "0", "MKSTREAM");
         }
-        return name -> new RespConsumer(
-                new Redis(server),
-                Redis.command("XREADGROUP", "GROUP", group, name, "COUNT", "" + batch, "STREAMS", key, ">"),
-                List.of("XACK", key, group));
+        return name -> {
+            List<String> read = new ArrayList<>(List.of("XREADGROUP", "GROUP", group, name));
+            read.addAll(options);
+            read.addAll(List.of("STREAMS", key, ">"));
+            return new RespConsumer(
+                    new Redis(server), Redis.command(read.toArray(String[]::new)), List.of("XACK", key, group));
+        };
     }
 
     @Override

@@ -14,6 +14,7 @@ record ResultsFile(Path file) {
     /** Parts in the order in which they stand. */
     static final List<String> PARTS = List.of(
             COMPARISON,
+            "streams",
             "archive",
             "start",
             "fresh",

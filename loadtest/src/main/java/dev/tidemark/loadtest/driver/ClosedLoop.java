@@ -80,7 +80,7 @@ public final class ClosedLoop {
 
     /** Changes a request before it is sent, in place. */
     public interface Change {
-        /** @param bytes the whole request; its position may not be moved */
+        /** @param bytes the whole request; its position may not be moved, but its limit may */
         void in(ByteBuffer bytes);
     }
 

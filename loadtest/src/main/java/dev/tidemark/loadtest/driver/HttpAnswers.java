@@ -16,6 +16,8 @@ public final class HttpAnswers implements Answers {
     /** Bytes of {@code HTTP/1.1 200}. */
     private static final int STATUS_AT = 9;
 
+    private static final int UNAVAILABLE = 503;
+
     private enum State {
         HEAD,
         BODY,
@@ -39,6 +41,8 @@ public final class HttpAnswers implements Answers {
     private final @Nullable Occurrences counting;
     private long counted;
     private long bodyBytes;
+    private boolean mayBeRefused;
+    private long refused;
 
     /** @param expectedStatus any other is an error */
     public HttpAnswers(int expectedStatus) {
@@ -58,6 +62,18 @@ public final class HttpAnswers implements Answers {
         this.counting = new Occurrences(counted, hop);
     }
 
+    /** Accepts status 503 too, and counts it as {@link #refused}. */
+    public static HttpAnswers orRefused(int expectedStatus) {
+        HttpAnswers answers = new HttpAnswers(expectedStatus);
+        answers.mayBeRefused = true;
+        return answers;
+    }
+
+    /** How many of the completed answers had status 503. */
+    public long refused() {
+        return refused;
+    }
+
     /** How often what is counted was in the bodies so far. */
     public long counted() {
         return counted;
@@ -74,6 +90,7 @@ public final class HttpAnswers implements Answers {
         while (bytes.hasRemaining()) {
             if (step(bytes)) {
                 completed++;
+                refused += status() == UNAVAILABLE ? 1 : 0;
                 state = State.HEAD;
                 headLength = 0;
             }
@@ -130,7 +147,7 @@ public final class HttpAnswers implements Answers {
     }
 
     private boolean endHead(ByteBuffer bytes) throws IOException {
-        if (status() != expectedStatus) {
+        if (status() != expectedStatus && !(mayBeRefused && status() == UNAVAILABLE)) {
             throw new IOException(
                     "status " + status() + " instead of " + expectedStatus + ": " + text() + quoted(bytes));
         }

@@ -47,6 +47,18 @@ class AnswersTest {
     }
 
     @Test
+    void httpCountsARefusalWhenItEnds() throws IOException {
+        String head = "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\n";
+        HttpAnswers answers = HttpAnswers.orRefused(201);
+        assertEquals(0, answers.completed(bytes(head)));
+        assertEquals(0, answers.refused());
+        assertEquals(2, answers.completed(bytes("{}HTTP/1.1 201 Created\r\n\r\n")));
+        assertEquals(1, answers.refused());
+        assertThrows(IOException.class, () -> answers.completed(bytes("HTTP/1.1 400 Bad Request\r\n\r\n")));
+        assertThrows(IOException.class, () -> new HttpAnswers(201).completed(bytes(head)));
+    }
+
+    @Test
     void httpCountsInBodiesAcrossChunks() throws IOException {
         String text =
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n<id\r\n6\r\n>...<i\r\n2\r\nd>\r\n0\r\n\r\n";

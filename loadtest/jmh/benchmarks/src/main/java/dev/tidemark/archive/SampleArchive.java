@@ -27,13 +27,13 @@ import org.openjdk.jmh.annotations.TearDown;
 @State(Scope.Benchmark)
 public class SampleArchive {
     private static final int DAYS = 4;
-    private static final long DAY_MS = 86_400_000;
+    static final long DAY_MS = 86_400_000;
     /** Start of a day, Unix milliseconds. */
-    private static final long START_MS = 1_764_374_400_000L;
+    static final long START_MS = 1_764_374_400_000L;
 
     private static final int SLICE_EVENTS = 5_000;
-    private static final Generation GENERATION = new Generation(4711);
-    private static final StreamRecord RECORD = new StreamRecord(
+    static final Generation GENERATION = new Generation(4711);
+    static final StreamRecord RECORD = new StreamRecord(
             new StreamId(new StreamName("benchmark"), GENERATION),
             Map.of(Setting.STRIPES, 1L, Setting.ROLL, "daily"),
             START_MS,
@@ -51,6 +51,7 @@ public class SampleArchive {
     @Setup(Level.Trial)
     public void fill() {
         directory = new TemporaryDirectory();
+        new StreamRecords(directory.path()).create(RECORD);
         archive = new Archive(directory.path(), Limits.DEFAULT);
         stream = archive.stream(RECORD);
         for (int first = 0; first < archived; first = fold(first)) {}
