@@ -15,10 +15,6 @@ import dev.tidemark.runtime.Clock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,13 +23,10 @@ import java.util.function.LongSupplier;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 
 /**
- * The archives of all streams, in {@code <data>/archive}. About {@value #OPEN_MAX} of them are open, those used last; the others open again
+ * The archives of all streams, in {@code <data>/archive}. Those used last are open, as far as {@link OpenArchives} allows; the others open again
  * when they are used. Any thread; everything but {@link #stream} may block.
  */
 public final class Archive implements AutoCloseable {
-    /** Number of archives whose files are open at a time. */
-    public static final int OPEN_MAX = 200;
-
     /** Flags for the JVM, without which the queue library can't write. {@code java -jar} takes them from the jar's manifest. */
     public static final String JVM_FLAGS = "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED"
             + " --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED";
@@ -50,7 +43,7 @@ public final class Archive implements AutoCloseable {
     private final KnownDirectory directory;
     private final NewestArchived newest;
     private final int blockBytes;
-    private final int openMax;
+    private final OpenArchives open;
     private final Disk disk;
     private final LongSupplier wallMs;
     private final Map<StreamId, StreamArchive> streams = new ConcurrentHashMap<>();
@@ -61,12 +54,6 @@ public final class Archive implements AutoCloseable {
     private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
     /** Bytes of the files in each folder at that look. */
     private final Map<StreamId, Long> bytesSeen = new ConcurrentHashMap<>();
-
-    /**
-     * Archives whose files may be open, the one used last at the end. The value tells whether it was used since {@link #closeUnused}.
-     * Guarded by itself.
-     */
-    private final LinkedHashMap<StreamArchive, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
     private volatile boolean ended;
     private volatile BooleanSupplier mayWriteBlocks = () -> false;
@@ -82,10 +69,10 @@ public final class Archive implements AutoCloseable {
      * @param wallMs the time of a fold, Unix milliseconds
      */
     public Archive(Path root, Limits limits, LongSupplier wallMs) {
-        this(root, limits, OPEN_MAX, Disk.REAL, wallMs);
+        this(root, limits, OpenArchives.ofProcess(), Disk.REAL, wallMs);
     }
 
-    public Archive(Path root, Limits limits, int openMax, Disk disk, LongSupplier wallMs) {
+    public Archive(Path root, Limits limits, OpenArchives open, Disk disk, LongSupplier wallMs) {
         registerWithJvm();
         this.root = root;
         directory = new KnownDirectory(root, null);
@@ -93,7 +80,7 @@ public final class Archive implements AutoCloseable {
             directory.check();
         }
         newest = new NewestArchived(root);
-        this.openMax = openMax;
+        this.open = open;
         this.disk = disk;
         this.wallMs = wallMs;
         blockBytes = checkLimits(limits);
@@ -306,27 +293,7 @@ public final class Archive implements AutoCloseable {
 
     /** Notes that a stream's files are in use, and closes files of other streams if too many are open. */
     public void used(StreamArchive stream) {
-        List<StreamArchive> victims = new ArrayList<>();
-        synchronized (open) {
-            open.put(stream, true);
-            int surplus = open.size() - openMax;
-            Iterator<StreamArchive> oldest = open.keySet().iterator();
-            while (surplus > 0 && oldest.hasNext()) {
-                StreamArchive victim = oldest.next();
-                if (victim != stream) {
-                    victims.add(victim);
-                    oldest.remove();
-                }
-                surplus--;
-            }
-        }
-        for (StreamArchive victim : victims) {
-            if (!victim.closeUnlessBusy()) {
-                synchronized (open) {
-                    open.putIfAbsent(victim, true);
-                }
-            }
-        }
+        open.used(stream);
     }
 
     /**
@@ -334,29 +301,20 @@ public final class Archive implements AutoCloseable {
      * them again.
      */
     public void closeUnused() {
-        List<StreamArchive> unused = new ArrayList<>();
-        synchronized (open) {
-            open.forEach((stream, used) -> {
-                if (!used) {
-                    unused.add(stream);
-                }
-            });
-            open.replaceAll((stream, used) -> false);
-        }
-        unused.forEach(StreamArchive::close);
+        open.unused(this::owns).forEach(StreamArchive::close);
+    }
+
+    private boolean owns(StreamArchive stream) {
+        return stream.isIn(this);
     }
 
     public void closed(StreamArchive stream) {
-        synchronized (open) {
-            open.remove(stream);
-        }
+        open.closed(stream);
     }
 
     /** Number of archives whose files may be open now. */
     public int openCount() {
-        synchronized (open) {
-            return open.size();
-        }
+        return open.count(this::owns);
     }
 
     /** Closes all archives for good. A read that comes late fails, because nobody would close its files. */

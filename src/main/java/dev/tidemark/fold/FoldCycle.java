@@ -389,6 +389,9 @@ class FoldCycle {
             for (int s = 0; s < fold.stream.stripes(); s++) {
                 removed.add(trimmer.trim(fold.stream.stripe(s), below));
             }
+            if (!learnt) {
+                fold.leaveLane.run();
+            }
             return Future.join(removed).compose(all -> {
                 removed.forEach(one -> fold.trimmedEvents += one.result());
                 fold.trimmedBelow = below;

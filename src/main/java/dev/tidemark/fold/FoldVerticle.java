@@ -20,8 +20,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -41,7 +43,7 @@ final class FoldVerticle extends VerticleBase {
     private static final long BACKOFF_NS_MAX = 5_000_000_000L;
     private static final long TRIM_RETRY_NS = 1_000_000_000L;
 
-    /** Number of cycles under way at a time. With more, they would interleave while they wait for Redis. */
+    /** Number of cycles that fold at a time. With more, they would interleave while they wait for Redis. */
     private static final int CYCLES_MAX = 1;
     /** Slices that one stream folds before other streams have their turn. */
     private static final int TURN_SLICES = 8;
@@ -55,10 +57,15 @@ final class FoldVerticle extends VerticleBase {
     /** Used only on the fold's thread. */
     private final FoldQueue queue;
 
+    /** Streams whose cycles wait for a trim, and have left their turn to others. */
+    private final Set<StreamFold> trimming = new HashSet<>();
+
+    private final int trimsMax;
     private boolean starting;
     private volatile boolean stopped;
 
-    FoldVerticle(FoldPorts ports, CallerContext callers, FoldFigures figures) {
+    FoldVerticle(FoldPorts ports, CallerContext callers, FoldFigures figures, int trimsMax) {
+        this.trimsMax = trimsMax;
         this.figures = figures;
         this.ports = ports;
         this.callers = callers;
@@ -253,6 +260,7 @@ final class FoldVerticle extends VerticleBase {
     private void start(StreamFold fold) {
         fold.running = true;
         fold.beginTurn(TURN_SLICES);
+        fold.leaveLane = () -> leaveLane(fold);
         long beganNs = clock.monotonicNs();
         long folded = fold.foldedEvents;
         long trimmed = fold.trimmedEvents;
@@ -274,9 +282,18 @@ final class FoldVerticle extends VerticleBase {
         });
     }
 
+    private void leaveLane(StreamFold fold) {
+        if (trimming.size() < trimsMax && trimming.add(fold)) {
+            queue.ended();
+            startNext();
+        }
+    }
+
     private void ended(StreamFold fold, AsyncResult<Position> ended) {
         fold.running = false;
-        queue.ended();
+        if (!trimming.remove(fold)) {
+            queue.ended();
+        }
         boolean goesOn = ended.succeeded() && fold.turnOver;
         List<Promise<Position>> waiting = goesOn ? List.of() : fold.waiting;
         if (!goesOn) {

@@ -34,11 +34,14 @@ public final class FoldWorkers implements Folds, ArchivedState {
         this.figures = figures;
     }
 
-    /** @param count number of workers, at least 1 */
-    public static FoldWorkers over(FoldPorts ports, CallerContext callers, int count) {
+    /**
+     * @param count number of workers, at least 1
+     * @param trimsMax most trims that one worker waits for while it folds other streams
+     */
+    public static FoldWorkers over(FoldPorts ports, CallerContext callers, int count, int trimsMax) {
         FoldFigures figures = new FoldFigures();
         List<FoldVerticle> lanes = IntStream.range(0, count)
-                .mapToObj(lane -> new FoldVerticle(ports, callers, figures))
+                .mapToObj(lane -> new FoldVerticle(ports, callers, figures, trimsMax))
                 .toList();
         return new FoldWorkers(lanes, figures);
     }

@@ -39,6 +39,9 @@ final class StreamFold {
 
     /** True while a cycle is under way. */
     boolean running;
+    /** Tells the lane that the cycle under way only waits for Redis from now on. */
+    Runnable leaveLane = () -> {};
+
     /** True while the stream waits for its turn. */
     boolean queued;
     /** The callers that wait for the cycle under way, and for the one after that. */

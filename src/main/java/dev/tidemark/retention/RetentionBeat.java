@@ -9,6 +9,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StreamSnapshot;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 
 /** Decides whether a stream is to be folded now. Pure. */
 final class RetentionBeat {
@@ -23,18 +24,32 @@ final class RetentionBeat {
 
     private static final int ADOPTED_LAG_FACTOR_MAX = 30;
 
+    /** With more streams than this, trims by age are collected. Else each event that grows old could cost a trim of its own. */
+    private static final int MANY_STREAMS = 1_000;
+
+    private static final long AGE_SLACK_MS_MAX = 60_000;
+
     private final TrimBounds bounds;
     private final SafeMark safe;
     private final Clock clock;
     private final long foldLagMsMax;
     private final BooleanSupplier foldsAtOnce;
+    private final IntSupplier streams;
 
     /**
      * @param safe nothing above this mark can be trimmed
      * @param foldLagMsMax age at which a sealed event is folded ({@code fold_max_lag})
      * @param foldsAtOnce true while everything is to be folded without waiting
+     * @param streams number of streams that aren't idle
      */
-    RetentionBeat(TrimBounds bounds, SafeMark safe, Clock clock, long foldLagMsMax, BooleanSupplier foldsAtOnce) {
+    RetentionBeat(
+            TrimBounds bounds,
+            SafeMark safe,
+            Clock clock,
+            long foldLagMsMax,
+            BooleanSupplier foldsAtOnce,
+            IntSupplier streams) {
+        this.streams = streams;
         this.bounds = bounds;
         this.safe = safe;
         this.clock = clock;
@@ -95,7 +110,14 @@ final class RetentionBeat {
         long ageMs = stream.settings().liveMaxAgeMs();
         boolean trimmedByAge =
                 ageMs != Units.NONE && !status.firstLive().equals(Position.ZERO) && isSafe(stream, status);
-        return trimmedByAge ? Math.min(next, status.firstLive().ms() + ageMs + 1) : next;
+        return trimmedByAge ? Math.min(next, status.firstLive().ms() + ageMs + ageSlackMs(stream) + 1) : next;
+    }
+
+    /** Time by which a trim by age may be late. */
+    private long ageSlackMs(LiveStream stream) {
+        return streams.getAsInt() > MANY_STREAMS && !foldsAtOnce()
+                ? Math.min(AGE_SLACK_MS_MAX, stream.settings().liveMaxAgeMs())
+                : 0;
     }
 
     /**
@@ -136,6 +158,7 @@ final class RetentionBeat {
         Position firstLive = status.firstLive();
         boolean tooOld = !firstLive.equals(Position.ZERO)
                 && firstLive.isBefore(wanted.keepFrom())
+                && wanted.keepFrom().ms() - firstLive.ms() >= ageSlackMs(stream)
                 && firstLive.compareTo(status.watermark()) <= 0;
         return tooMany || tooOld || isTooLarge(memory, status, wanted.keepBytes());
     }

@@ -66,7 +66,15 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         this.redisMemory = redisMemory;
         this.foldsAtOnce = () -> pressure.isOn() || endangered.getAsBoolean();
         this.round = new RetentionRound(
-                folds, new RetentionBeat(pressure, trimmable, clock, foldLagMsMax, foldsAtOnce), clock);
+                folds,
+                new RetentionBeat(
+                        pressure,
+                        trimmable,
+                        clock,
+                        foldLagMsMax,
+                        foldsAtOnce,
+                        () -> streams.view().size()),
+                clock);
         this.prunes = new PruneRound(folds, tier, clock);
     }
 

@@ -41,9 +41,7 @@ public interface Machine {
     Disk disk();
 
     /** The archives in a directory on that disk. They keep files open until their end, or that of the process. */
-    default Archive archive(Path root, Limits limits) {
-        return new Archive(root, limits, Archive.OPEN_MAX, disk(), clock()::wallMs);
-    }
+    Archive archive(Path root, Limits limits);
 
     /** A live log that isn't open yet. */
     LiveLog liveLog(RedisSettings settings, PrefixOwner owner);

@@ -1,7 +1,10 @@
 package dev.tidemark.shard;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.OpenArchives;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.Limits;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
@@ -11,6 +14,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
@@ -18,6 +22,9 @@ import java.util.concurrent.TimeUnit;
 
 /** The machine that this process runs on. */
 public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implements Machine {
+    /** The limits of files and heap are those of the process. */
+    private static final OpenArchives OPEN = OpenArchives.ofProcess();
+
     @Override
     public Random random() {
         return new SecureRandom();
@@ -41,6 +48,11 @@ public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implement
     @Override
     public Disk disk() {
         return Disk.REAL;
+    }
+
+    @Override
+    public Archive archive(Path root, Limits limits) {
+        return new Archive(root, limits, OPEN, disk(), clock::wallMs);
     }
 
     @Override

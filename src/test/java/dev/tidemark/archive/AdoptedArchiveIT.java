@@ -221,7 +221,7 @@ class AdoptedArchiveIT {
     /** As where somebody puts a backup in place while the server runs. The names of the files stay the same. */
     @Test
     void anOlderCopyLaidOverAnIdleArchiveIsNoticed() throws IOException {
-        Archive archive = new Archive(root, Limits.DEFAULT, 200, Disk.REAL, files.wallMs::get);
+        Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(200), Disk.REAL, files.wallMs::get);
         try (archive) {
             StreamArchive stream = archive.stream(RECORD);
             fold(stream, GENERATION, counted(1, 10));

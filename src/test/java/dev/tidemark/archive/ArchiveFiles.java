@@ -50,7 +50,7 @@ public final class ArchiveFiles implements AutoCloseable {
         if (!Files.exists(Archive.folderOf(root, record.id()).resolve(StreamRecords.FILE))) {
             new StreamRecords(root).create(record);
         }
-        Archive archive = new Archive(root, Limits.DEFAULT, 200, disk, wallMs::get);
+        Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(200), disk, wallMs::get);
         archive.writeBlocksWhen(() -> blocks);
         archives.add(archive);
         return archive.stream(record);

@@ -23,6 +23,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,7 +57,7 @@ class ManyArchivesIT {
     @Tag("F9")
     @Tag("R49")
     void streamsShareNothingAndFewAreOpenAtATime() {
-        try (Archive archive = new Archive(root, Limits.DEFAULT, 5, Disk.REAL, () -> 0)) {
+        try (Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(5), Disk.REAL, () -> 0)) {
             List<StreamArchive> streams = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
                 StreamArchive stream = archive.stream(record(i % 2 == 0 ? "a" + i : "a/" + i, i + 1));
@@ -76,6 +77,53 @@ class ManyArchivesIT {
                 assertEquals(i + 4, readAll(streams.get(i)).events().count());
             }
             assertTrue(archive.openCount() <= 5);
+        }
+    }
+
+    @Test
+    void shardsShareOneLimitAndCloseOnlyTheirOwnUnusedFiles() {
+        OpenArchives open = new OpenArchives(3);
+        try (Archive left = new Archive(root, Limits.DEFAULT, open, Disk.REAL, () -> 0);
+                Archive right = new Archive(root, Limits.DEFAULT, open, Disk.REAL, () -> 0)) {
+            for (int i = 0; i < 6; i++) {
+                fold((i < 4 ? left : right).stream(record("s" + i, i + 1)), run(0, 1, 2));
+            }
+            assertEquals(List.of(1, 2), List.of(left.openCount(), right.openCount()));
+            right.closeUnused();
+            right.closeUnused();
+            left.closeUnused();
+            assertEquals(List.of(1, 0), List.of(left.openCount(), right.openCount()));
+        }
+    }
+
+    @Test
+    void theLimitFollowsDescriptorsAndHeap() {
+        assertEquals(200, OpenArchives.maxFor(1_024, 64L << 30));
+        assertEquals(1_000, OpenArchives.maxFor(15_000, 64L << 30));
+        assertEquals(218, OpenArchives.maxFor(1 << 20, 1L << 30));
+        assertEquals(8_000, OpenArchives.maxFor(1 << 20, 64L << 30));
+    }
+
+    /** The queue library extends each file that it opens for its end mark, so an emptied file shows that. */
+    @Test
+    void anAppendAfterAReopeningLeavesOldFilesAlone() throws IOException {
+        try (Archive archive = new Archive(root, Limits.DEFAULT)) {
+            StreamArchive stream = archive.stream(record("year", 1));
+            for (int day = 0; day < 6; day++) {
+                fold(stream, run(day * DAY_MS, day + 1, 1));
+                stream.close();
+            }
+            List<Path> files = Disk.entries(stream.path()).stream()
+                    .filter(file -> file.toString().endsWith(".cq4"))
+                    .sorted()
+                    .toList();
+            byte[] second = Files.readAllBytes(files.get(1));
+            Files.write(files.get(1), new byte[0]);
+            fold(stream, run(5 * DAY_MS + 1, 7, 1));
+            assertEquals(0, Files.size(files.get(1)));
+            stream.close();
+            Files.write(files.get(1), second);
+            assertEquals(7, readAll(stream).events().count());
         }
     }
 
@@ -129,7 +177,7 @@ class ManyArchivesIT {
     void readersOnManyThreadsSeeContiguousPagesWhileFoldsRollAndFilesClose() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         ExecutorService threads = Executors.newFixedThreadPool(5);
-        try (Archive archive = new Archive(root, Limits.DEFAULT, 1, Disk.REAL, () -> 0)) {
+        try (Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(1), Disk.REAL, () -> 0)) {
             StreamArchive stream = archive.stream(record("busy", 1));
             StreamArchive other = archive.stream(record("other", 2));
             fold(stream, run(0, 1, 50));

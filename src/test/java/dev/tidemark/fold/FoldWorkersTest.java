@@ -23,6 +23,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.KeeperWorld;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -63,7 +65,7 @@ class FoldWorkersTest {
                 ports(liveLog, id -> archives.computeIfAbsent(id, unknown -> new MemoryArchive(id.generation())));
         Vertx vertx = Vertx.vertx();
         try {
-            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1, 2);
             await(lanes.deploy(vertx, id -> {}));
             Promise<Void> opening = Promise.promise();
             FixedStream first = new FixedStream(new StreamId(new StreamName("first"), new Generation(1)), Map.of());
@@ -86,6 +88,41 @@ class FoldWorkersTest {
         }
     }
 
+    @Test
+    void otherStreamsAreFoldedWhileATrimWaitsForRedis() throws Exception {
+        KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_EVENTS, 1L));
+        KeeperWorld.succeeded(world.append(3));
+        world.seal();
+        FixedStream other = new FixedStream(new StreamId(new StreamName("other"), new Generation(7)), Map.of());
+        KeeperWorld.succeeded(world.liveLog.create(other.id(), 1, "{}"));
+        world.liveLog.holdReplies(FakeLiveLog.Command.TRIM);
+        Map<StreamId, ArchiveAppender> archives = new ConcurrentHashMap<>();
+        FoldPorts ports = new FoldPorts(
+                world,
+                world.liveLog,
+                world.liveLog,
+                id -> archives.computeIfAbsent(id, unknown -> new MemoryArchive(id.generation())),
+                new Windows(),
+                SafeMark.NOT_NEEDED,
+                SafeMark.NOT_NEEDED,
+                world.clock);
+        Vertx vertx = Vertx.vertx();
+        try {
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1, 1);
+            await(lanes.deploy(vertx, id -> {}));
+            Future<Position> trimming = lanes.fold(world.liveStream());
+            Future<Void> afterwards =
+                    lanes.of(other.id()).quiet(world.liveStream().id());
+            await(lanes.fold(other));
+            assertEquals(1, world.liveLog.executed(FakeLiveLog.Command.TRIM));
+            assertEquals(List.of(false, false), List.of(trimming.isComplete(), afterwards.isComplete()));
+            await(lanes.of(other.id()).exclusively(other.id(), Executors.callable(world.liveLog::deliver)));
+            await(Future.all(trimming, afterwards));
+        } finally {
+            await(vertx.close());
+        }
+    }
+
     /** Who found the stream just before its deletion, and asks just after it: it isn't there, and nothing of ours has failed. */
     @Test
     void aRequestAfterADeletionOrAStopIsToldTheReason() throws Exception {
@@ -94,7 +131,7 @@ class FoldWorkersTest {
         FoldPorts ports = ports(liveLog, id -> store.get().archive(id));
         Vertx vertx = Vertx.vertx();
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
-            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1, 2);
             store.set(new ArchiveStreamStore(
                     archive,
                     new StreamRecords(folder),
@@ -155,7 +192,7 @@ class FoldWorkersTest {
                 liveLog, id -> Optional.ofNullable(queue.archive(id)).orElseThrow(() -> Problem.noStream(id.name())));
         Vertx vertx = Vertx.vertx();
         try {
-            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1, 2);
             await(lanes.deploy(vertx, id -> {}));
             await(lanes.fold(stream));
             stream.snapshot = Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, Position.ZERO, 0);
@@ -186,7 +223,7 @@ class FoldWorkersTest {
         FoldPorts ports = ports(liveLog, id -> archive);
         Vertx vertx = Vertx.vertx();
         try {
-            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1);
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 1, 2);
             await(lanes.deploy(vertx, id -> {}));
             await(lanes.requests(stream, 0));
             FoldVerticle lane = lanes.of(stream.id());
@@ -221,7 +258,7 @@ class FoldWorkersTest {
         records.create(record);
         Vertx vertx = Vertx.vertx();
         try (Archive archive = new Archive(folder, Limits.DEFAULT)) {
-            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 2);
+            FoldWorkers lanes = FoldWorkers.over(ports, CallerContext.of(vertx), 2, 2);
             await(lanes.deploy(vertx, id -> {}));
             ArchiveStreamStore store = new ArchiveStreamStore(
                     archive,

@@ -18,6 +18,7 @@ import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StripeSnapshot;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -33,7 +34,7 @@ class RetentionBeatTest {
     }
 
     private static RetentionBeat beat(KeeperWorld world, Position safe) {
-        return new RetentionBeat(new Windows(), stream -> safe, world.clock, LAG_MS, () -> false);
+        return new RetentionBeat(new Windows(), stream -> safe, world.clock, LAG_MS, () -> false, () -> 1);
     }
 
     /** The status after everything in memory was folded, with the live log beginning at {@code firstLive}. */
@@ -139,6 +140,26 @@ class RetentionBeatTest {
         world.clock.advanceMs(60_001);
         assertTrue(beat(world).isDue(world.liveStream(), folded(world, first, 0)));
         assertFalse(beat(world).isDue(world.liveStream(), folded(world, Position.ZERO, 3)));
+    }
+
+    @Test
+    void manyStreamsAreTrimmedByAgeOnceAMinuteUnlessRedisIsFull() {
+        KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_AGE, 600_000L));
+        succeeded(world.append(3));
+        world.seal();
+        LiveStream stream = world.liveStream();
+        Position first = world.liveLog.events(stream.stripe(0)).get(0).id();
+        FoldStatus status = folded(world, first, 0);
+        RetentionBeat many =
+                new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> false, () -> 1_001);
+        RetentionBeat full =
+                new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> true, () -> 1_001);
+        assertEquals(first.ms() + 660_001, many.nextLookMs(stream, status));
+        world.clock.advanceMs(first.ms() + 659_999 - world.clock.wallMs());
+        assertFalse(many.isDue(stream, status));
+        assertTrue(full.isDue(stream, status));
+        world.clock.advanceMs(2);
+        assertTrue(many.isDue(stream, status));
     }
 
     @Test

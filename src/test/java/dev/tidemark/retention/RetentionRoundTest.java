@@ -55,7 +55,7 @@ class RetentionRoundTest {
                     return fold(stream);
                 }
             },
-            new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> false),
+            new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> false, () -> 1),
             world.clock);
 
     private void beats(long ms) {

@@ -32,6 +32,9 @@ public final class ArchiveFolder {
     private final Generation generation;
     private final RemovalLock removals = new RemovalLock();
 
+    /** All files below this cycle are known to have the queue library's end mark. */
+    private volatile int endedBelow = RollFiles.NONE;
+
     public ArchiveFolder(Path path, RollFiles files, Generation generation) {
         this.path = path;
         this.files = files;
@@ -158,6 +161,15 @@ public final class ArchiveFolder {
     /** Ends all reading, so that the whole folder can be deleted or renamed. */
     public void close() {
         removals.close();
+    }
+
+    int endedBelow() {
+        return endedBelow;
+    }
+
+    /** @param cycle {@link RollFiles#NONE} after files were replaced */
+    public void endedBelow(int cycle) {
+        endedBelow = cycle;
     }
 
     RemovalLock removals() {

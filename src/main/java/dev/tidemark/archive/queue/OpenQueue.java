@@ -31,6 +31,10 @@ public final class OpenQueue {
     private static final long FREE_BYTES_MIN = 1 << 20;
 
     private static final int SPARE_READERS_MAX = 4;
+
+    /** The key of {@link ArchiveFolder#endedBelow} in the library's table. */
+    private static final String ENDED_BELOW = "normalisedEOFsTo";
+
     private static final Logger LOG = LoggerFactory.getLogger(OpenQueue.class);
 
     static {
@@ -184,7 +188,12 @@ public final class OpenQueue {
     private ExcerptAppender appender() {
         ExcerptAppender current = appender;
         if (current == null) {
+            // A new appender maps each older file to give it an end mark, unless the table says how far that was done.
+            if (folder.endedBelow() != RollFiles.NONE) {
+                queue.tableStorePut(ENDED_BELOW, folder.endedBelow());
+            }
             current = queue.createAppender();
+            folder.endedBelow(Math.toIntExact(Math.max(RollFiles.NONE, queue.tableStoreGet(ENDED_BELOW))));
             current.singleThreadedCheckDisabled(true);
             appender = current;
         }

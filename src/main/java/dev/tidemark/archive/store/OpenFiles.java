@@ -48,6 +48,7 @@ public final class OpenFiles {
     void rewritten(int[] found, Runnable publish) {
         synchronized (opening) {
             cycles = found;
+            folder.endedBelow(RollFiles.NONE);
             publish.run();
             retire();
         }

@@ -105,6 +105,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         return id;
     }
 
+    public boolean isIn(Archive archives) {
+        return archive == archives;
+    }
+
     public Path path() {
         return folder.path();
     }

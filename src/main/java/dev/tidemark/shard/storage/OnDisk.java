@@ -80,7 +80,7 @@ public class OnDisk implements Storage {
                 stream -> rules().trimmable().of(stream),
                 stream -> rules().prunable().of(stream),
                 ground.clock());
-        fold = FoldWorkers.over(ports, callers, foldLanes());
+        fold = FoldWorkers.over(ports, callers, foldLanes(), trims() / foldLanes());
         folders = new ArchiveStreamStore(
                 found.archive(), found.records(), managed, fold, ground.ids()::creating, this::removed);
         store = new StreamStore(young.queue(), folders, managed, fold, this::leftRedis, callers);
@@ -98,6 +98,12 @@ public class OnDisk implements Storage {
                 ? Math.min(16, heapBytes / (64 << 20))
                 : Math.min(4, heapBytes / (128 << 20));
         return Math.toIntExact(Math.max(2, lanes));
+    }
+
+    /** Number of trims side by side. Each ends by reading an entry, which may be large. */
+    private int trims() {
+        return (int) Math.min(
+                256, ground.machine().heapBytes() / (8 << 20) / ground.options().shards());
     }
 
     final StreamDirectory streams() {

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation.machine;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.OpenArchives;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.Limits;
 import dev.tidemark.keeper.MemoryPool;
@@ -130,7 +131,7 @@ public final class SimulatedMachine implements Machine {
 
     @Override
     public Archive archive(Path root, Limits limits) {
-        Archive archive = Machine.super.archive(root, limits);
+        Archive archive = new Archive(root, limits, new OpenArchives(200), disk(), clock()::wallMs);
         archives.add(archive);
         return archive;
     }
