@@ -83,6 +83,7 @@ public final class Compare {
             case "cluster" -> finish(new ClusterRun(options).run("## Cluster\n\n" + head));
             case "filters" -> finish(new FilterRun(options).run("## Filters\n\n" + head));
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
+            case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "passing" ->
                 finish("## Streams that come and go\n\n" + head + "\n" + new PassingStreams(options).run());

@@ -153,6 +153,7 @@ record CompareOptions(
               --filters              searches of --events 10000000 flights, latency beside them, subscribers with filters, in turns; --seconds is 3
               --groups               consumer groups and XADD through the port beside Redis and NATS, idle groups, and the load of a group
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
+              --keys                 groups with order_key beside ordered and plain ones, in turns; --seconds is 2, --payloads flights
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
               --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
@@ -172,6 +173,9 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--groups")) {
             values.putAll(Map.of("seconds", "2", "jit", "6", "payloads", "quakes,flights"));
+        }
+        if (List.of(arguments).contains("--keys")) {
+            values.put("seconds", "2");
         }
         if (List.of(arguments).contains("--many") || List.of(arguments).contains("--passing")) {
             values.putAll(Map.of("seconds", "2", "streams", "1000000", "payloads", "flights"));
@@ -213,8 +217,8 @@ record CompareOptions(
             }
             values.put(name, arguments[i]);
         }
-        if (part.equals("filters")) {
-            values.put("payloads", "flights"); // because the filters name airports
+        if (part.equals("filters") || part.equals("keys")) {
+            values.put("payloads", "flights"); // because filters and keys name airports
         }
         return of(values, part, write);
     }

@@ -18,8 +18,13 @@ record HttpGroup(int port, String stream, String name) {
 
     /** Makes the group, at the stream's earliest event. */
     void create() throws IOException {
+        create("");
+    }
+
+    /** @param settings further ones, each after a comma */
+    void create(String settings) throws IOException {
         try (Http http = new Http(port)) {
-            Http.Answer unused = http.expect(201, request("PUT", "", "{\"max_pending\":100000}"));
+            Http.Answer unused = http.expect(201, request("PUT", "", "{\"max_pending\":100000" + settings + "}"));
         }
     }
 
@@ -41,7 +46,12 @@ record HttpGroup(int port, String stream, String name) {
 
     /** Gives the ids of the events, each in its quotes. */
     List<String> take(Http http, String consumer, int max, List<String> ack) throws IOException {
-        String body = "{\"consumer\":\"" + consumer + "\",\"max\":" + max + ",\"ack\":" + ack + "}";
+        return take(http, consumer, max, ack, "");
+    }
+
+    /** @param more further fields of the request, each after a comma */
+    List<String> take(Http http, String consumer, int max, List<String> ack, String more) throws IOException {
+        String body = "{\"consumer\":\"" + consumer + "\",\"max\":" + max + ",\"ack\":" + ack + more + "}";
         String text = http.expect(200, request("POST", "/take", body)).text();
         List<String> ids = new ArrayList<>();
         for (int at = text.indexOf(EVENT); at >= 0; at = text.indexOf(EVENT, at + 1)) {

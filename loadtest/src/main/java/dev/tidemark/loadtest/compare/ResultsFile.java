@@ -24,6 +24,7 @@ record ResultsFile(Path file) {
             "cluster",
             "filters",
             "groups",
+            "keys",
             "many",
             "passing",
             "many-cluster");
