@@ -1,11 +1,15 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The faults of a run.
@@ -15,6 +19,7 @@ import java.util.List;
  * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged.
  * <li>Redis is unreachable or full; connections break, and their commands arrive late or never.
  * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
+ * <li>Others remove records of groups from Redis while the owner is down.
  * <li>The tier fails all requests or some. The disk is full, or forces fail. The clock jumps.
  * </ul>
  */
@@ -175,7 +180,7 @@ final class Faults {
         } else if (plan.inCluster() && way == 2) {
             site.takeFromLiving();
         } else if (way == 3 || way == 0) {
-            site.stop();
+            site.stop(false);
             startAgain();
         } else if (plan.losesPower() && way < 5) {
             traffic.run();
@@ -210,6 +215,45 @@ final class Faults {
             site.kill(false);
             site.start();
         }
+    }
+
+    /** Lets a server find a loss that no event follows, and stop in order. The next one must still know the loss, whatever Redis has. */
+    void stopAfterALoss(Runnable reads) throws IOException {
+        site.kill(true);
+        loseRedis();
+        site.start();
+        reads.run();
+        site.stop(true);
+        loseRedis();
+        site.start();
+    }
+
+    /** Loses Redis after a stop that couldn't fold. */
+    void loseAfterAFailedStop() throws IOException {
+        world.note("a stop on a full disk");
+        site.trouble(0);
+        world.freeBytes = 20L << 20;
+        site.stop(true);
+        world.freeBytes = World.ROOMY_BYTES;
+        loseRedis();
+        site.start();
+    }
+
+    /** Kills the owner, and removes from each journal the record between two rounds of work. */
+    void loseRecordsOfGroups(Runnable work) throws IOException {
+        work.run();
+        Map<StripeId, Position> records = new HashMap<>();
+        for (StripeId key : world.redis.image().keys().keySet()) {
+            if (key.stream().name().isJournal()) {
+                world.redis.events(key).forEach(record -> records.put(key, record.entry()));
+            }
+        }
+        work.run();
+        site.kill(false);
+        world.note("others remove records of groups");
+        records.forEach(world.redis::removeByOthers);
+        model.all().forEach(stream -> stream.groups.values().forEach(GroupHistory::doubt));
+        site.start();
     }
 
     private void startAgain() throws IOException {

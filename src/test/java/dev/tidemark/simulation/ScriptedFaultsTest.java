@@ -72,7 +72,7 @@ class ScriptedFaultsTest {
     void aCleanStopAfterAPowerLossLeavesNothingOnlyInRedis() throws Exception {
         assertTrue(afterAPowerLoss(false, (site, read) -> {
             site.start();
-            site.stop();
+            site.stop(false);
             startWithEmptyRedis(site);
         }));
     }

@@ -66,6 +66,8 @@ final class ShardSimulation {
                     site.owner.await("a flood", writers.flood(stream));
                 }
             }
+            rareFaults();
+            pause(0);
             boolean endsIdle = world.oneIn(3);
             if (endsIdle) {
                 // Lifetimes must end although no request wakes their streams.
@@ -140,6 +142,37 @@ final class ShardSimulation {
                     pause(100);
                 }
             }
+        }
+    }
+
+    /** Runs orders of faults that the steps meet too seldom. They come last, because a loss excuses much. */
+    private void rareFaults() throws IOException {
+        if (plan.loss() == Plan.Loss.NOTHING && world.oneIn(3)) {
+            rest();
+            faults.loseRecordsOfGroups(() -> {
+                appendToAll();
+                streams().forEach(consumers::hold);
+            });
+        } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster() && (!plan.young() || world.oneIn(3))) {
+            rest();
+            appendToAll();
+            faults.stopAfterALoss(this::readAll);
+            rest();
+            readAll();
+            appendToAll();
+            faults.loseAfterAFailedStop();
+            rest();
+            readAll();
+        }
+    }
+
+    private void appendToAll() {
+        streams().forEach(stream -> site.owner.await("an append", writers.append(stream)));
+    }
+
+    private void readAll() {
+        for (History stream : streams()) {
+            site.owner.await("a read", readers.read(stream, Position.ZERO, false, View.LIVE, false));
         }
     }
 

@@ -158,14 +158,15 @@ final class Site {
         world.redis.forgetLate();
     }
 
-    void stop() throws IOException {
+    /** @param machineToo true if the machine loses power afterwards */
+    void stop(boolean machineToo) throws IOException {
         world.note("a stop in order");
         if (!plan.inCluster()) {
             // A server's ports finish their requests first.
             awaitResponses();
         }
         owner.await("the stop", owner.stop());
-        kill(false);
+        kill(machineToo);
     }
 
     /** Starts a new process. A single server gets the directory of the last one, if that is still there. */
