@@ -99,7 +99,8 @@ class RelayIT {
 
             crowds.forEach(Crowd::close);
             eventStreams.forEach(FollowConnection::close);
-            Awaitility.await()
+            Awaitility.await("the relays end")
+                    .atMost(Duration.ofSeconds(60))
                     .until(() ->
                             others.stream().allMatch(api -> figure(api, "relays") + figure(api, "relay_bytes") == 0));
             cluster.checkLogs(ledger);
