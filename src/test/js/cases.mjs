@@ -685,9 +685,10 @@ export async function aWorkerFallsBackForAnOlderServer({ appendAll, consume, gro
     if (!parameter && !address.pathname.endsWith('/leave')) return fetch(address, request);
     return Response.json({ parameter, retryable: false }, { status: parameter ? 400 : 404 });
   };
-  await replacing(globalThis, 'fetch', older, () => {
+  const warnings = await warningsOf(() => replacing(globalThis, 'fetch', older, () => {
     const worker = consume(stream, 'g', () => Promise.reject(new Error('no')), { ...direct, max: 2, onFailed: () => worker.close() });
     return worker.done;
-  });
+  }));
+  same(warnings, [`this older server counts a delivery for 1 untried events of '${stream}'`]);
   same((await group(stream, 'g', direct).pending()).events.map(event => event.state === 'held'), [false, false]);
 }

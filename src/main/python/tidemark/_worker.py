@@ -154,7 +154,8 @@ class Worker:
             raise failure
         self._note(event, failure, give_up_rest=ordered or overdue)
         if failure is not None:
-            log.warning("event %s failed in %s", event.id, self._label, exc_info=failure)
+            trace = None if isinstance(failure, Rejection) else failure
+            log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
             await self._persist(self._report)
             await self._persist(self._extend)  # Finds out which events are still held.
             await asyncio.gather(handling, return_exceptions=True)  # An overdue thread can't be ended.

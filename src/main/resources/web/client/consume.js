@@ -101,6 +101,7 @@ export function consume(stream, name, onEvent, given) {
     const ids = events.map(event => event.id);
     await verbs.release(consumer, ids, how.untried ? undefined : delay, how).catch(failure => {
       if (!NEWER_FIELDS.includes(failure.parameter)) throw failure;
+      if (how.untried) console.warn(`this older server counts a delivery for ${ids.length} untried events of '${stream}'`);
       return verbs.release(consumer, ids, delay);
     });
   }

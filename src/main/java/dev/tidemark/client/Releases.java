@@ -64,6 +64,10 @@ final class Releases {
             if (!e.refuses("untried")) {
                 throw e;
             }
+            System.getLogger(Worker.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "this older server counts a delivery for " + ids.size() + " untried events");
             counted(ids);
         }
     }

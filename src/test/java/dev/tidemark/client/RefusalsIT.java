@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,6 +107,9 @@ class RefusalsIT {
     @Test
     void aWorkerFallsBackToPlainReleases() {
         List<String> released = new CopyOnWriteArrayList<>();
+        List<String> warnings = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(Worker.class.getName());
+        log.setFilter(record -> warnings.add(record.getMessage()));
         try (FakeServer server = new FakeServer()) {
             server.answer(request -> {
                 JsonObject body = new JsonObject(request.body());
@@ -129,7 +133,10 @@ class RefusalsIT {
                 throw new IOException("failed");
             }));
             worker.join().done().join();
+        } finally {
+            log.setFilter(null);
         }
         assertEquals(List.of("a", "b"), released);
+        assertEquals(List.of("this older server counts a delivery for 1 untried events"), warnings);
     }
 }
