@@ -6,7 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -46,5 +54,24 @@ class DirectoryStoreTest extends ObjectStoreContract {
     void aDirectoryThatCannotBeReadIsNotEmpty() throws IOException {
         ObjectStore away = new DirectoryStore(Files.createFile(dir.resolve("away")));
         assertThrows(IOException.class, () -> away.list("s/", "", 1));
+    }
+
+    @Test
+    void twoNodesMayMakeTheSameDirectoriesAtOnce(@TempDir Path shared) throws Exception {
+        CyclicBarrier together = new CyclicBarrier(2);
+        Callable<Integer> node = () -> {
+            together.await();
+            Path scratch = shared.resolve("scratch-" + Thread.currentThread().getName());
+            FormatMark.write(new DirectoryStore(shared.resolve("a/b/c/d/e/f")), 2, scratch);
+            return FormatMark.of(new DirectoryStore(shared.resolve("a/b/c/d/e/f")));
+        };
+        ExecutorService nodes = Executors.newFixedThreadPool(2);
+        try {
+            for (Future<Integer> format : nodes.invokeAll(List.of(node, node))) {
+                assertEquals(2, format.get());
+            }
+        } finally {
+            nodes.shutdown();
+        }
     }
 }

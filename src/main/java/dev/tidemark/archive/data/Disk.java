@@ -5,6 +5,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -50,7 +51,14 @@ public class Disk {
         if (parent != null) {
             createDirectories(parent);
         }
-        Files.createDirectory(absolute);
+        try {
+            Files.createDirectory(absolute);
+        } catch (FileAlreadyExistsException e) {
+            // Nodes that share a tier may make the same directory at once.
+            if (!Files.isDirectory(absolute)) {
+                throw e;
+            }
+        }
         if (parent != null) {
             REAL.forceDirectory(parent);
         }
