@@ -434,6 +434,10 @@ paths:
         For exactly-once, send a `Producer-Id`, raise `Producer-Epoch` with each request, and have one request under way. A retry may
         have all parts, or only those that failed.
       parameters:
+        - name: late
+          in: query
+          description: Store late events, even if their streams refuse them.
+          schema: {type: string, enum: [rescue]}
         - name: finish_after_idle
           in: query
           description: The setting of that name, for the streams that this request creates.

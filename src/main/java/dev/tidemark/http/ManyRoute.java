@@ -23,7 +23,7 @@ import java.util.List;
 final class ManyRoute {
     static final String PATH = "/v1/events";
 
-    private static final List<String> PARAMETERS = List.of("finish_after_idle", "expire_after");
+    private static final List<String> PARAMETERS = List.of("late", "finish_after_idle", "expire_after");
     private static final List<String> CONDITIONS = List.of("If-Match", "If-None-Match");
     /** Usual size of a part in the response. */
     private static final int PART_BYTES = 180;
@@ -42,7 +42,9 @@ final class ManyRoute {
 
     void handle(Exchange exchange) {
         Caller caller = writer(exchange);
-        LifeOptions life = LifeOptions.of(Parameters.of(exchange.target.query(), PARAMETERS)::text);
+        Parameters parameters = Parameters.of(exchange.target.query(), PARAMETERS);
+        boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
+        LifeOptions life = LifeOptions.of(parameters::text);
         for (String condition : CONDITIONS) {
             if (exchange.request.headers().contains(condition)) {
                 throw Problem.badParameter(
@@ -65,6 +67,7 @@ final class ManyRoute {
                                 eventTime,
                                 body,
                                 share,
+                                rescueLate,
                                 producer,
                                 exchange.peer.identity(),
                                 life.lifetimes(),

@@ -6,6 +6,7 @@ import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.BodyParser;
@@ -21,6 +22,9 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +41,7 @@ public final class ManyAppends {
     private final BodyReading bodies;
     private final CallerContext callers;
     private final Clock clock;
+    private final AtomicInteger underWay = new AtomicInteger();
 
     /** @param store see {@link Writes#storePart} */
     public ManyAppends(
@@ -64,11 +69,14 @@ public final class ManyAppends {
             long time = BodyReading.claimedTime(request.eventTime());
             Function<byte[], List<Part>> parse =
                     sent -> parts(parser.parseMany(format, format.decode(sent), time), producer, request);
+            // The futures under way must not hold the request, and with it the body.
+            Consumer<StreamName> mustWrite = request.mustWrite();
+            BooleanSupplier abandoned = request.abandoned();
             byte[] small = BodyReading.smallBody(format, packed, request.body());
             return small != null
-                    ? begin(parse.apply(small), request)
+                    ? begin(parse.apply(small), mustWrite, abandoned)
                     : callers.here(bodies.onWorker(parse, packed, request.body(), request.share()))
-                            .compose(parts -> begin(parts, request));
+                            .compose(parts -> begin(parts, mustWrite, abandoned));
         } catch (Problem e) {
             return Future.failedFuture(BodyReading.storedNothing(e));
         } catch (RuntimeException e) {
@@ -95,14 +103,16 @@ public final class ManyAppends {
                                 + ", but a stream doesn't see every request" + advice);
     }
 
-    /** Also counts the parts in the request's share of memory. */
+    /** The parts take the body's place in the request's share of memory. */
     private static List<Part> parts(List<StreamLines> streams, @Nullable Producer producer, ManyRequest request) {
         Map<Setting, Object> lifetimes = Map.copyOf(request.lifetimes());
         Hashes hashes = producer == null ? null : new Hashes();
         List<Part> parts = new ArrayList<>(streams.size());
-        long bytes = request.body().length();
+        long bytes = 0;
         for (StreamLines lines : streams) {
-            List<NewEvent> events = lines.events();
+            List<NewEvent> events = request.rescueLate()
+                    ? lines.events().stream().map(NewEvent::rescuedIfLate).toList()
+                    : lines.events();
             ProducerRequest once = producer == null || hashes == null
                     ? null
                     : new ProducerRequest(producer, hashes.of(events), request.connection());
@@ -116,17 +126,18 @@ public final class ManyAppends {
         return parts;
     }
 
-    private Future<List<PartOutcome>> begin(List<Part> parts, ManyRequest request) {
+    private Future<List<PartOutcome>> begin(
+            List<Part> parts, Consumer<StreamName> mustWrite, BooleanSupplier abandoned) {
         for (Part part : parts) {
             try {
-                request.mustWrite().accept(part.stream());
+                mustWrite.accept(part.stream());
             } catch (Problem refusal) {
                 int line = part.events().get(0).line();
                 return Future.failedFuture(BodyReading.storedNothing(
                         refusal.saying("line " + line + ": " + refusal.detail()).with("line", line)));
             }
         }
-        return new PartsUnderWay(parts, store, request.abandoned(), callers, clock).run();
+        return new PartsUnderWay(parts, store, abandoned, callers, clock, underWay).run();
     }
 
     /**

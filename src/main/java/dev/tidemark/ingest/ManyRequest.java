@@ -21,6 +21,7 @@ public record ManyRequest(
         @Nullable String eventTime,
         Buffer body,
         BodyMemory.Share share,
+        boolean rescueLate,
         ProducerHeaders producer,
         String connection,
         Map<Setting, ?> lifetimes,

@@ -7,6 +7,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -16,6 +17,10 @@ import java.util.function.Function;
  */
 final class PartsUnderWay {
     static final int UNDER_WAY_MAX = 256;
+    /** Parts of all requests above which a request is held to {@link #UNDER_WAY_MIN}. A connection to Redis refuses twice as many commands. */
+    static final int CROWDED = 2_048;
+    /** Parts that a request may always have under way, so that it never waits for another request. */
+    static final int UNDER_WAY_MIN = 8;
     /** Time after which no further part begins. */
     static final long BEGIN_MS_MAX = 10_000;
 
@@ -24,6 +29,9 @@ final class PartsUnderWay {
     private final BooleanSupplier abandoned;
     private final CallerContext callers;
     private final Clock clock;
+    /** Parts under way of all requests, on any event loop. */
+    private final AtomicInteger ofAll;
+
     private final long untilNs;
     private final PartOutcome[] outcomes;
     private final Promise<List<PartOutcome>> all = Promise.promise();
@@ -38,7 +46,9 @@ final class PartsUnderWay {
             Function<Part, Future<AppendResult>> store,
             BooleanSupplier abandoned,
             CallerContext callers,
-            Clock clock) {
+            Clock clock,
+            AtomicInteger ofAll) {
+        this.ofAll = ofAll;
         this.parts = parts;
         this.store = store;
         this.abandoned = abandoned;
@@ -60,7 +70,8 @@ final class PartsUnderWay {
         }
         beginning = true;
         boolean tooLate = begun < parts.size() && (abandoned.getAsBoolean() || clock.monotonicNs() - untilNs >= 0);
-        while (begun < parts.size() && (tooLate || begun - ended < UNDER_WAY_MAX)) {
+        while (begun < parts.size() && (tooLate || hasRoom())) {
+            ofAll.incrementAndGet();
             int index = begun++;
             Part part = parts.get(index);
             // A large part waits for its turn, and may then end on another event loop.
@@ -73,6 +84,10 @@ final class PartsUnderWay {
         if (ended == parts.size()) {
             all.complete(Arrays.asList(outcomes));
         }
+    }
+
+    private boolean hasRoom() {
+        return begun - ended < (ofAll.get() < CROWDED ? UNDER_WAY_MAX : UNDER_WAY_MIN);
     }
 
     private Future<AppendResult> begin(Part part) {
@@ -93,6 +108,7 @@ final class PartsUnderWay {
     private void end(int index, PartOutcome outcome) {
         outcomes[index] = outcome;
         ended++;
+        ofAll.decrementAndGet();
         goOn();
     }
 }

@@ -98,6 +98,19 @@ class ManyAppendsIT {
     }
 
     @Test
+    void aLateEventFailsItsPartUnlessItIsRescued() {
+        assertEquals(
+                201,
+                api.put("late", "{\"acceptance_window\":\"1s\",\"late\":\"refuse\"}")
+                        .status());
+        List<String> lines = List.of(envelope("on-time", 1), "{\"stream\":\"late\",\"data\":2,\"time\":1764440000000}");
+        JsonObject problem = parts(409, api.send(api.many("", lines))).get(1).getJsonObject("problem");
+        assertEquals("422 [2]", problem.getInteger("status") + " " + problem.getJsonArray("lines"));
+        parts(201, api.send(api.many("?late=rescue", lines)));
+        assertEquals(List.of("2"), payloads("late"));
+    }
+
+    @Test
     void aRefusedRequestCreatesNothing() {
         List<String> good = List.of(envelope("refused", 1));
         assertRefused(400, "line 2, column", api.many("", List.of(good.get(0), "{\"stream\":\"b\",\"data\":}")));

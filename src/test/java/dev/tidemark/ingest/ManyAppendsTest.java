@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
@@ -51,30 +50,32 @@ class ManyAppendsTest {
     };
     private BodyMemory memory = new BodyMemory(32 << 20, clock);
 
-    private Future<List<PartOutcome>> append(ProducerHeaders producer, String body) {
-        Workers atOnce = new Workers() {
-            @Override
-            public <T> Future<T> call(Callable<T> blocking) {
-                try {
-                    return Future.succeededFuture(blocking.call());
-                } catch (Exception e) {
-                    return Future.failedFuture(e);
-                }
+    private final Workers atOnce = new Workers() {
+        @Override
+        public <T> Future<T> call(Callable<T> blocking) {
+            try {
+                return Future.succeededFuture(blocking.call());
+            } catch (Exception e) {
+                return Future.failedFuture(e);
             }
-        };
-        CallerContext here = Promise::promise;
-        return new ManyAppends(store, Limits.DEFAULT, atOnce, here, clock)
-                .append(new ManyRequest(
-                        "application/vnd.tidemark.events+ndjson",
-                        null,
-                        null,
-                        Buffer.buffer(body),
-                        memory.share(() -> {}),
-                        producer,
-                        "client#1",
-                        Map.of(),
-                        name -> {},
-                        () -> abandoned));
+        }
+    };
+    private final ManyAppends appends =
+            new ManyAppends(part -> store.apply(part), Limits.DEFAULT, atOnce, Promise::promise, clock);
+
+    private Future<List<PartOutcome>> append(ProducerHeaders producer, String body) {
+        return appends.append(new ManyRequest(
+                "application/vnd.tidemark.events+ndjson",
+                null,
+                null,
+                Buffer.buffer(body),
+                memory.share(() -> {}),
+                false,
+                producer,
+                "client#1",
+                Map.of(),
+                name -> {},
+                () -> abandoned));
     }
 
     private static String streams(int count) {
@@ -106,6 +107,16 @@ class ManyAppendsTest {
                         failure(all.result().get(0)),
                         failure(all.result().get(1)),
                         failure(all.result().get(5))));
+    }
+
+    @Test
+    void aRequestInACrowdBeginsFewPartsUntilThereIsRoom() {
+        for (int i = 0; i <= PartsUnderWay.CROWDED / PartsUnderWay.UNDER_WAY_MAX; i++) {
+            assertFalse(append(PRODUCER, streams(PartsUnderWay.UNDER_WAY_MAX)).isComplete());
+        }
+        assertEquals(PartsUnderWay.CROWDED + PartsUnderWay.UNDER_WAY_MIN, parts.size());
+        List.copyOf(ends).subList(0, PartsUnderWay.CROWDED + 1).forEach(end -> end.fail(FINISHED));
+        assertEquals(PartsUnderWay.CROWDED + PartsUnderWay.UNDER_WAY_MAX, parts.size());
     }
 
     @Test
@@ -161,5 +172,14 @@ class ManyAppendsTest {
         Problem problem = (Problem) append(PRODUCER, body).cause();
         assertEquals(Problem.Kind.OVERLOADED, problem.kind());
         assertTrue(parts.isEmpty());
+    }
+
+    /** Otherwise large bodies would be let in, and then refuse each other. */
+    @Test
+    void theBodyDoesNotCountBesideItsParts() {
+        String body = "{\"stream\":\"a\",\"text\":\"" + "x".repeat(500_000) + "\"}";
+        memory = new BodyMemory(body.length(), clock);
+        assertFalse(append(PRODUCER, body).isComplete());
+        assertEquals(1, parts.size());
     }
 }

@@ -197,6 +197,7 @@ final class Writers {
                 null,
                 envelopes(parts),
                 bodies.share(() -> {}),
+                true,
                 producer,
                 "client#" + world.random.nextInt(9),
                 Map.of(),
