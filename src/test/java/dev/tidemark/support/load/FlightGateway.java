@@ -44,9 +44,8 @@ public final class FlightGateway implements AutoCloseable {
         for (int epoch = 0; !stopping; epoch++) {
             Map<String, List<String>> open = new LinkedHashMap<>();
             for (int n = epoch * FLIGHTS_A_REQUEST; n < (epoch + 1) * FLIGHTS_A_REQUEST; n++) {
-                String flight = flights.get(n % flights.size());
-                String stream = "from/" + new JsonObject(flight).getString("origin");
-                String payload = "[" + n + "," + flight + "]";
+                String stream = streamOf(n);
+                String payload = "[" + n + "," + flights.get(n % flights.size()) + "]";
                 sent.computeIfAbsent(stream, first -> new ArrayList<>()).add(payload);
                 open.computeIfAbsent(stream, first -> new ArrayList<>()).add(Api.envelope(stream, payload));
             }
@@ -86,13 +85,26 @@ public final class FlightGateway implements AutoCloseable {
         return open.isEmpty();
     }
 
-    /** Waits until a request that begins after this call is stored. */
+    /** Waits until a later request has its first part stored. A kill right then tends to hit that request halfway. */
     public void awaitProgress() {
-        int wanted = acknowledged.get() + 2;
+        int first = (acknowledged.get() + 1) * FLIGHTS_A_REQUEST;
+        String tail = Api.stream(streamOf(first)) + "/tail?n=1";
         Awaitility.await("the gateway goes on")
                 .atMost(PATIENCE)
-                .until(() -> sending.isDone() || acknowledged.get() >= wanted);
+                .pollInterval(Duration.ofMillis(5))
+                .pollInSameThread()
+                .ignoreExceptions()
+                .until(() -> sending.isDone() || numberIn(servers.get().get(tail)) >= first);
         sending.getNow(null);
+    }
+
+    private static int numberIn(Api.Answer tail) {
+        JsonObject newest = tail.json().getJsonArray("events").getJsonObject(0);
+        return newest.getJsonArray("data").getInteger(0);
+    }
+
+    private String streamOf(int n) {
+        return "from/" + new JsonObject(flights.get(n % flights.size())).getString("origin");
     }
 
     /** Stops sending, and checks that each stream has its flights once and in order. */
