@@ -163,6 +163,18 @@ final class ShardSimulation {
             faults.loseAfterAFailedStop();
             rest();
             readAll();
+        } else if (plan.loss() == Plan.Loss.EVERYTHING && plan.inCluster() && !plan.defaultLags() && world.oneIn(2)) {
+            // The next owner must fold what the last one had folded and not uploaded, although no client asks.
+            rest();
+            appendToAll();
+            pause(2_500);
+            site.kill(false);
+            site.start();
+            rest();
+            pause(30_000);
+            faults.dieWithRedis();
+            rest();
+            readAll();
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.tidemark.support.cluster;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.support.ServerProcess;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 
 /** The processes of a cluster on this machine: nodes and their Redis. A directory is the tier. */
@@ -81,11 +84,18 @@ public final class LocalCluster implements AutoCloseable {
                 // Each look asks Redis once for each shard. A load balancer asks less often still.
                 .pollInterval(Duration.ofMillis(400))
                 .pollInSameThread()
-                .until(() -> {
+                .untilAsserted(() -> {
                     IntSummaryStatistics shares =
                             nodes.stream().mapToInt(NodeProcess::shards).summaryStatistics();
-                    return shares.getSum() == SHARDS && shares.getMax() - shares.getMin() <= 1;
+                    assertTrue(shares.getSum() == SHARDS && shares.getMax() - shares.getMin() <= 1, this::health);
                 });
+    }
+
+    private String health() {
+        return nodes.stream()
+                .map(node -> node.api().get("/health/ready").text() + "\n"
+                        + String.join("\n", node.process().log()))
+                .collect(Collectors.joining("\n\n"));
     }
 
     /** Number of idle streams of all nodes. */
