@@ -206,9 +206,9 @@ final class Faults {
         startAgain();
     }
 
-    /** Stops the machines of the owner and of Redis. The next owners may die too, before a client has come. */
-    void dieWithRedis() throws IOException {
-        site.kill(true);
+    /** Kills the owner and Redis. The next owners may die too, before a client has come. */
+    void dieWithRedis(boolean losesPower) throws IOException {
+        site.kill(losesPower);
         loseRedis();
         site.start();
         for (int left = world.random.nextInt(4); left > 0; left--) {

@@ -125,7 +125,7 @@ final class ShardSimulation {
             faults.saveRedis();
             if (plan.loss() == Plan.Loss.NEWEST && world.oneIn(3)) {
                 burst();
-                faults.dieWithRedis();
+                faults.dieWithRedis(true);
             }
         } else if (dice < 96) {
             if (world.oneIn(3)) {
@@ -163,6 +163,17 @@ final class ShardSimulation {
             faults.loseAfterAFailedStop();
             rest();
             readAll();
+        } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster()) {
+            // A stream must keep the loss at its end while it is idle.
+            rest();
+            appendToAll();
+            faults.dieWithRedis(false);
+            readAll();
+            rest();
+            site.kill(false);
+            site.start();
+            rest();
+            readAll();
         } else if (plan.loss() == Plan.Loss.EVERYTHING && plan.inCluster() && !plan.defaultLags() && world.oneIn(2)) {
             // The next owner must fold what the last one had folded and not uploaded, although no client asks.
             rest();
@@ -172,7 +183,7 @@ final class ShardSimulation {
             site.start();
             rest();
             pause(30_000);
-            faults.dieWithRedis();
+            faults.dieWithRedis(true);
             rest();
             readAll();
         }
