@@ -109,6 +109,7 @@ public final class Shard {
     public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
         return machine.vertx()
                 .executeBlocking(() -> new ShardIds(machine, state.found(), state, options.tier() != null, steps))
+                .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
                 .map(steps.next("starting the streams"))
                 .compose(ids -> new Shard(machine, options, state, ids, steps).deploy());

@@ -35,6 +35,11 @@ public final class ShardIds {
         /** Makes the reservation that was just written to the data directory known to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
+        /** Shuts out the late uploads of the previous owner, if Redis may have lost their events. Comes before any reservation. */
+        default Future<?> settleLoss() {
+            return Future.succeededFuture();
+        }
+
         /** The ids and frontiers for the owner that follows a stop in order. */
         IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
     }
@@ -53,7 +58,7 @@ public final class ShardIds {
 
     public final IdReservation ids;
 
-    /** Gathers the evidence of what the previous owner left, and reserves new ids. Blocks. */
+    /** Gathers the evidence of what the previous owner left. Blocks. */
     ShardIds(Machine machine, Found found, Store store, boolean hasTier, StartSteps steps) {
         vertx = machine.vertx();
         Clock clock = machine.clock();
@@ -85,7 +90,12 @@ public final class ShardIds {
                 clock,
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown()),
                 found.live().liveLog().isAlone());
-        ids.begin();
+    }
+
+    /** Begins to reserve ids. That passes a suspected loss on, and no later owner takes the loss for a new one. */
+    Future<ShardIds> begin() {
+        Future<?> settled = before.doubt().isEmpty() ? Future.succeededFuture() : store.settleLoss();
+        return settled.onSuccess(done -> ids.begin()).map(this);
     }
 
     /** Waits for the first attempt to reserve ids. The next owner would take a stream that is older than any reservation for a sign of a loss. */

@@ -7,9 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,8 +35,11 @@ public final class TierOwner {
     /** File in the data directory with the id under which a single server has owned a tier. Its claim there is removed some day. */
     private static final String OWNED = "tier-owner";
 
-    /** Number of claims that stay, for people who look into a failure. Only the newest one is needed. */
+    /** Number of claims that stay, for people who look into a failure, and for the {@link EndsAfterLoss}. */
     static final int CLAIMS_KEPT = 8;
+
+    /** The content of an ordinary claim. */
+    private static final String EMPTY = "{}\n";
 
     private final ObjectStore store;
     private final String server;
@@ -47,6 +54,9 @@ public final class TierOwner {
 
     /** The claims at the last look, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
+
+    /** The segments that the last listing has left out; see {@link EndsAfterLoss}. */
+    private List<ObjectStore.Stored> late = List.of();
 
     private volatile boolean fenced;
 
@@ -83,15 +93,49 @@ public final class TierOwner {
 
     /** Lists the tier for a restore. Uploads go on from the same listing, so that a segment that arrives late can't put S above W. */
     public TierListing listForRestore() throws IOException {
-        restored = TierListing.of(store, isAppointed());
+        restored = list();
         return restored;
     }
 
     /** The listing that uploads go on from. */
     public TierListing listForUploads() throws IOException {
-        TierListing listing = restored == null ? TierListing.of(store, isAppointed()) : restored;
+        TierListing listing = restored == null ? list() : restored;
         restored = null;
         return listing;
+    }
+
+    private TierListing list() throws IOException {
+        TierListing all = TierListing.of(store, isAppointed());
+        Map<Boolean, List<ObjectStore.Stored>> byLate =
+                all.objects().stream().collect(Collectors.partitioningBy(fixedEnds()::isLate));
+        late = byLate.getOrDefault(true, List.of());
+        return new TierListing(byLate.getOrDefault(false, List.of()), all.sameLiveLog());
+    }
+
+    /** The newest ends among the claims that are kept. They are void if a successor took the same number, and so never saw them. */
+    private EndsAfterLoss fixedEnds() throws IOException {
+        long laterEpoch = 0;
+        for (int i = claims.size() - 1; isAppointed() && i >= Math.max(0, claims.size() - CLAIMS_KEPT); i--) {
+            ObjectStore.Stored claim = claims.get(i);
+            long epoch = epochOf(claim.name());
+            if (claim.bytes() > EMPTY.length() && !claim.name().endsWith(STOPPED) && epoch != laterEpoch) {
+                return EndsAfterLoss.parse(epoch, StreamObjects.text(store, claim));
+            }
+            laterEpoch = epoch;
+        }
+        return EndsAfterLoss.NONE;
+    }
+
+    /**
+     * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Comes before any upload. The shard must have been ours in
+     * Redis after {@link #succeed}, or this claim could outbid a successor's.
+     */
+    public void fixEnds() throws IOException {
+        String ends = EndsAfterLoss.format(Objects.requireNonNull(restored));
+        check();
+        name = after(name, server);
+        store.putText(name, ends, data.resolve("owner.part"));
+        check();
     }
 
     /** The claim that counts now; empty if no server has ever used the store. */
@@ -106,9 +150,9 @@ public final class TierOwner {
         return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }
 
-    /** The claims that {@link #newest} has seen, and that can be deleted. */
+    /** The objects that can be deleted: old claims that {@link #newest} has seen, and segments that came too late. */
     public List<String> outdated() {
-        return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream()
+        return Stream.concat(late.stream(), claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream())
                 .map(ObjectStore.Stored::name)
                 .toList();
     }
@@ -124,7 +168,7 @@ public final class TierOwner {
     /** Stores our claim as the successor of another one, from {@link #newest}. */
     public void succeed(String newest) throws IOException {
         name = after(newest, server);
-        store.putText(name, "{}\n", data.resolve("owner.part"));
+        store.putText(name, EMPTY, data.resolve("owner.part"));
     }
 
     private static String after(String claim, String server) {

@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
@@ -9,11 +10,15 @@ import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Orders of faults that few seeds meet. */
 class ScriptedFaultsTest {
@@ -85,5 +90,68 @@ class ScriptedFaultsTest {
             site.kill(false);
             startWithEmptyRedis(site);
         }));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 3})
+    void anUploadThatArrivesAfterItsEventsWereAnnouncedAsLostNeverCounts(int ownersBetween) throws Exception {
+        Map<String, String> settings =
+                Map.of("tier.url", "file:///simulated", "cluster.shards", "1", "archive.young_bytes", "none");
+        Plan plan = new Plan(
+                Plan.Kind.CLUSTER,
+                Plan.Loss.EVERYTHING,
+                true,
+                false,
+                false,
+                false,
+                false,
+                settings,
+                List.of(StreamKind.QUIET));
+        Site site = new Site(world, plan, work);
+        Model model = new Model(world, plan, site);
+        Writers writers = new Writers(world, site, model);
+        world.time.host(() -> {
+            try {
+                site.start();
+                assertTrue(site.owner.await("the creation", writers.create(StreamKind.QUIET)));
+                History stream = model.look(StreamKind.QUIET);
+                assertTrue(site.owner.await("an append", writers.append(stream)));
+                assertTrue(site.owner.await("a fold", writers.fold(stream)));
+                Map<String, byte[]> before = new TreeMap<>(world.bucket);
+                assertTrue(site.owner.await("a flood", writers.flood(stream)));
+                assertTrue(site.call("an upload", backend -> backend.folds().foldNow(stream.kind.stream))
+                        .succeeded());
+                site.kill(false);
+                Map<String, byte[]> late = new TreeMap<>(world.bucket);
+                late.keySet().removeAll(before.keySet());
+                late.keySet().removeIf(name -> !name.endsWith(".seg"));
+                assertEquals(1, late.size());
+                world.bucket.keySet().removeAll(late.keySet());
+
+                model.lose(false);
+                startWithEmptyRedis(site);
+                // More events than a start loads, so the fold must find them in Redis.
+                assertTrue(site.owner.await("a flood", writers.flood(stream)));
+                for (int i = 0; i <= ownersBetween; i++) {
+                    site.kill(false);
+                    if (i == ownersBetween) {
+                        world.bucket.putAll(late);
+                    }
+                    site.start();
+                }
+                site.run(30_000);
+                assertTrue(site.owner.await("an append", writers.append(stream)));
+                assertTrue(site.owner.await("a fold", writers.fold(stream)));
+
+                var audit = site.call("the audit", backend -> backend.reads().audit(stream.kind.stream));
+                assertEquals(0, audit.result().mismatches(), audit::toString);
+                Future<Boolean> whole = new Readers(world, site).read(stream, Position.ZERO, false, View.LIVE, false);
+                assertTrue(site.owner.await("the read", whole) && whole.result());
+                assertTrue(Collections.disjoint(world.bucket.keySet(), late.keySet()), "the late segment is deleted");
+                return this;
+            } finally {
+                site.close();
+            }
+        });
     }
 }

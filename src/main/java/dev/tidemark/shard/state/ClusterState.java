@@ -6,6 +6,8 @@ import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.shard.storage.Storage;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
@@ -33,6 +35,20 @@ record ClusterState(Vertx vertx, Found found, FormatGate formats, Function<Stora
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
         return vertx.executeBlocking(found.data().reservation()::text)
                 .compose(found.live().liveLog()::reserve);
+    }
+
+    @Override
+    public Future<?> settleLoss() {
+        TierOwner owner = found.tierOwner();
+        return owner == null
+                ? Future.succeededFuture()
+                : found.live()
+                        .liveLog()
+                        .confirmClaim()
+                        .compose(ours -> TierStart.onWorker(vertx, () -> {
+                            owner.fixEnds();
+                            return owner;
+                        }));
     }
 
     /** The shard may go on at a machine whose clock is behind. */
