@@ -45,7 +45,7 @@ final class Faults {
     /** Begins a fault that the owner lives through, or dies of later. */
     void disturb() {
         switch (world.random.nextInt(10)) {
-            case 0, 1 -> redisOutage();
+            case 0, 1 -> redisOutage(world.random.nextInt(5_000));
             case 2 -> breakConnections();
             case 3 ->
                 redisFault(
@@ -99,8 +99,7 @@ final class Faults {
         return world.time.elapsedMs() > redisTroubledUntilMs;
     }
 
-    private void redisOutage() {
-        long ms = world.random.nextInt(5_000);
+    void redisOutage(long ms) {
         long nowMs = site.owner.machine.clock().wallMs();
         redisFault(
                 "Redis is unreachable",

@@ -57,6 +57,9 @@ final class ShardSimulation {
         world.count(plan.defaultLags() ? "default lags" : "short lags");
         try {
             site.start();
+            if (plan.young() && plan.streams().contains(StreamKind.FINISHING) && world.oneIn(3)) {
+                outageWhileAllAreIdle();
+            }
             for (int i = 0; i < STEPS; i++) {
                 step();
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
@@ -143,6 +146,18 @@ final class ShardSimulation {
                 }
             }
         }
+    }
+
+    /** Comes first, because later some stream with a lifetime is nearly always awake. */
+    private void outageWhileAllAreIdle() throws IOException {
+        site.owner.await("a creation", writers.create(StreamKind.FINISHING));
+        appendToAll();
+        for (int seconds = 0; seconds < 10 && !isIdle(StreamKind.FINISHING); seconds++) {
+            pause(1_000);
+        }
+        pause(1_000);
+        faults.redisOutage(2_500);
+        pause(StreamKind.FINISHES_MS);
     }
 
     /** Runs orders of faults that the steps meet too seldom. They come last, because a loss excuses much. */
