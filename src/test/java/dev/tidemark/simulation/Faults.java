@@ -205,6 +205,22 @@ final class Faults {
         startAgain();
     }
 
+    /** Kills the owner just after a stream has left Redis, and damages the newest entry of the shared queue. */
+    void dieAfterARest() throws IOException {
+        world.runUntil("rest", 12_000);
+        world.time.run(20);
+        site.kill(false);
+        damageQueueEnd();
+        site.start();
+    }
+
+    private void damageQueueEnd() throws IOException {
+        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueueEnd("third")) {
+            world.note("the end of the shared queue is damaged");
+            model.damageYoungStreams();
+        }
+    }
+
     /** Kills the owner and Redis. The next owners may die too, before a client has come. */
     void dieWithRedis(boolean losesPower) throws IOException {
         site.kill(losesPower);
@@ -261,10 +277,7 @@ final class Faults {
             world.note("hours pass");
             world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
         }
-        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueueEnd("third")) {
-            world.note("the end of the shared queue is damaged");
-            model.damageYoungStreams();
-        }
+        damageQueueEnd();
         if (wasDoubted) {
             site.doubtedUntilMs = Long.MAX_VALUE;
         }

@@ -59,6 +59,12 @@ final class ShardSimulation {
             site.start();
             if (plan.young() && plan.streams().contains(StreamKind.FINISHING) && world.oneIn(3)) {
                 outageWhileAllAreIdle();
+            } else if (plan.loss() == Plan.Loss.QUEUE_END
+                    && plan.streams().get(0).arrivesInOrder()) {
+                site.owner.await("a creation", writers.create(plan.streams().get(0)));
+                appendToAll();
+                faults.dieAfterARest();
+                readAll();
             }
             for (int i = 0; i < STEPS; i++) {
                 step();
