@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -42,6 +43,7 @@ public final class Catalog {
     private final RandomGenerator random;
     private final Turns<StreamId> writes;
     private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
+    private volatile Consumer<StreamId> onRevised = stream -> {};
 
     /**
      * @param defaults settings of a stream that chose nothing
@@ -180,6 +182,11 @@ public final class Catalog {
                 });
     }
 
+    /** @param told gets each stream whose entry shows another record, on any thread */
+    public void onRevised(Consumer<StreamId> told) {
+        onRevised = told;
+    }
+
     /** Changes other attributes than the settings. Stores nothing if the record stays the same. */
     public Future<Void> revise(CatalogEntry stream, UnaryOperator<StreamRecord> change) {
         return inTurn(stream, () -> {
@@ -188,6 +195,7 @@ public final class Catalog {
                     ? Future.succeededFuture()
                     : admit(next).compose(admitted -> store.replace(next)).map(stored -> {
                         stream.record = next;
+                        onRevised.accept(next.id());
                         return null;
                     });
         });

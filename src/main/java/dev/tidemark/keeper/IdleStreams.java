@@ -240,6 +240,7 @@ public final class IdleStreams {
             stream.idling().isIdle = false;
         }
         tell(stream);
+        directory.stored(stream);
     }
 
     /** See {@link KeeperStream#restoreKeys}. */

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +44,12 @@ public final class Keeper {
     /** Stripes that wait for time to pass, and so need ticks. */
     private final Set<StripeOwner> ticking = new LinkedHashSet<>();
 
+    /** Stripes that need no tick before a time. An entry counts only if its stripe still has that time. */
+    private final PriorityQueue<Sleep> sleeping =
+            new PriorityQueue<>((one, other) -> Long.signum(one.untilNs - other.untilNs));
+
+    private record Sleep(StripeOwner stripe, long untilNs) {}
+
     /** Pause until the next tick. */
     private long pauseMs = TICK_MS;
 
@@ -58,7 +65,7 @@ public final class Keeper {
             KeeperLimits limits,
             MemoryBudget memory,
             KeeperCounters counters) {
-        MemoryRelief relief = new MemoryRelief(memory, clock, stripes.values());
+        MemoryRelief relief = new MemoryRelief(memory, clock);
         this.loop = new KeeperLoop(clock, connector, archive, reservation, limits, relief, counters);
         this.rounds = new ForeignEntryCheck.Rounds<>(clock, stripes.values(), StripeOwner::checkForeignEntries);
     }
@@ -106,7 +113,7 @@ public final class Keeper {
         if (stripe == null) {
             return Future.succeededFuture();
         }
-        ticking.remove(stripe);
+        stopTicking(stripe);
         stripe.context.forgetAcknowledged();
         return stripe.close();
     }
@@ -121,7 +128,7 @@ public final class Keeper {
         }
         StripeId id = stream.stripe(0);
         stripes.remove(id);
-        ticking.remove(stripe);
+        stopTicking(stripe);
         var unused = stripe.close();
         stream.closed();
         // After a kill before this, the next start finds the stream awake, and removes its keys.
@@ -138,7 +145,7 @@ public final class Keeper {
         LOG.error("{}", now.what(), failure);
         breakdown = now;
         if (stripes.replace(failed.context.stripe, failed, successor)) {
-            ticking.remove(failed);
+            stopTicking(failed);
             watch(successor);
         }
     }
@@ -166,9 +173,14 @@ public final class Keeper {
 
     /** Ticks the stripe from now on, if something in it waits for time to pass. */
     public void watch(StripeOwner stripe) {
-        if (stripe.tickMs() < TICK_MS_MAX) {
+        if (stripe.tickMs() < (stripe.sleepsUntilNs == 0 ? TICK_MS_MAX : TICK_MS_SEALING)) {
             tickFor(stripe);
         }
+    }
+
+    private void stopTicking(StripeOwner stripe) {
+        stripe.sleepsUntilNs = 0;
+        ticking.remove(stripe);
     }
 
     private void tickFor(StripeOwner stripe) {
@@ -208,24 +220,33 @@ public final class Keeper {
         }
         pauseMs = loop.appender() == null ? TICK_MS : TICK_MS_MAX;
         long nowNs = loop.clock.monotonicNs();
-        for (StripeOwner stripe : List.copyOf(ticking)) {
-            if (stripe.sleepsUntilNs != 0 && stripe.sleepsUntilNs - nowNs > 0) {
-                pauseMs = Math.min(pauseMs, TICK_MS_SEALING);
-                continue;
-            }
-            stripe.tick();
-            long sleepMs = stripe.sleepMs();
-            stripe.sleepsUntilNs = sleepMs > 0 ? nowNs + sleepMs * 1_000_000 : 0;
-            long ms = stripe.tickMs();
-            pauseMs = Math.min(pauseMs, ms);
-            if (ms >= TICK_MS_MAX) {
-                ticking.remove(stripe);
+        while (!sleeping.isEmpty() && sleeping.element().untilNs - nowNs <= 0) {
+            Sleep over = sleeping.remove();
+            if (over.stripe.sleepsUntilNs == over.untilNs) {
+                over.stripe.sleepsUntilNs = 0;
+                ticking.add(over.stripe);
             }
         }
+        List.copyOf(ticking).forEach(stripe -> tick(stripe, nowNs));
+        pauseMs = sleeping.isEmpty() ? pauseMs : Math.min(pauseMs, TICK_MS_SEALING);
         loop.memory.tick();
         rounds.tick();
         retireUnused();
         loop.beatsWithin(pauseMs);
+    }
+
+    private void tick(StripeOwner stripe, long nowNs) {
+        stripe.tick();
+        long ms = stripe.tickMs();
+        pauseMs = Math.min(pauseMs, ms);
+        long sleepMs = stripe.sleepMs();
+        if (sleepMs > 0) {
+            stripe.sleepsUntilNs = (nowNs + sleepMs * 1_000_000 - 1) | 1;
+            sleeping.add(new Sleep(stripe, stripe.sleepsUntilNs));
+        }
+        if (sleepMs > 0 || ms >= TICK_MS_MAX) {
+            ticking.remove(stripe);
+        }
     }
 
     private void retireUnused() {

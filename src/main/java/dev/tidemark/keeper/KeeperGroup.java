@@ -170,6 +170,9 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     @Override
     public void folded(LiveStream stream, int stripe, Position watermark, long lastOrdinal) {
+        if (stripe == 0) {
+            ((KeeperStream) stream).stored();
+        }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).folded(watermark, lastOrdinal));
     }

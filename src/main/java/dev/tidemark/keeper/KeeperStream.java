@@ -66,6 +66,7 @@ public final class KeeperStream implements LiveStream {
 
     private final Function<KeeperStream, Future<Void>> opener;
     private final Consumer<KeeperStream> onChange;
+    private final Consumer<KeeperStream> onStored;
     private final List<Stripe> stripes;
     /** The losses of all stripes as one, because each reader asks for them with each page. */
     private final AtomicReference<@Nullable StartLoss> startLoss = new AtomicReference<>();
@@ -98,17 +99,20 @@ public final class KeeperStream implements LiveStream {
      * @param createdHere true if the stream was created by this process
      * @param opener opens the stripes on their keepers
      * @param onChange told of a change of memory or settings, and then not again before {@link #changesTaken}
+     * @param onStored told of each call of {@link #stored}
      */
     KeeperStream(
             CatalogEntry entry,
             boolean createdHere,
             Function<KeeperStream, Future<Void>> opener,
-            Consumer<KeeperStream> onChange) {
+            Consumer<KeeperStream> onChange,
+            Consumer<KeeperStream> onStored) {
         this.entry = entry;
         this.siblings = entry.record().membership() == null ? null : new Siblings();
         this.createdHere = createdHere;
         this.opener = opener;
         this.onChange = onChange;
+        this.onStored = onStored;
         this.stripes =
                 Stream.generate(Stripe::new).limit(entry.settings().stripes()).toList();
     }
@@ -151,6 +155,12 @@ public final class KeeperStream implements LiveStream {
     /** Lets the events of a journal go up to a position. */
     public void cutAt(Position through) {
         cut = new ArchiveCut(ArchiveCut.NONE.limitBytes(), through, through);
+        stored();
+    }
+
+    /** Notes that the archive has more events, may drop some, or must be copied soon. Any thread. */
+    void stored() {
+        onStored.accept(this);
     }
 
     @Override
@@ -469,6 +479,7 @@ public final class KeeperStream implements LiveStream {
     public void foldSoon() {
         foldSoonThrough = newest();
         changed();
+        stored();
     }
 
     /** The position up to which order became final in all stripes before the window was over, because memory or Redis was short. */
@@ -481,6 +492,7 @@ public final class KeeperStream implements LiveStream {
         Position unused = finalEarly.accumulateAndGet(through, Position::max);
         foldSoonThrough = Position.max(foldSoonThrough, through);
         changed();
+        stored();
     }
 
     /** Ends the window early for all events that the stream has now. */

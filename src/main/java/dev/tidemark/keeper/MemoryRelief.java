@@ -1,11 +1,14 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.keeper.stripe.StripeMemory;
-import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.runtime.Clock;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.PriorityQueue;
+import java.util.LinkedHashSet;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Frees memory of one keeper's stripes when all keepers together hold too much. Releases events in this order: those that are held twice,
@@ -19,7 +22,17 @@ public final class MemoryRelief {
 
     public final MemoryBudget budget;
     private final Clock clock;
-    private final Collection<StripeOwner> stripes;
+
+    /** A stripe's place in the line of those with sealed chunks: the time at which the oldest one ends. */
+    public record Oldest(long ms, long number, StripeMemory memory) {}
+
+    private final NavigableSet<Oldest> sealed =
+            new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
+
+    private long numbers;
+
+    /** The stripes with an acceptance window. */
+    private final Set<StripeMemory> windows = new LinkedHashSet<>();
     /** Heap bytes of this keeper's timelines. */
     private long bytes;
 
@@ -29,11 +42,9 @@ public final class MemoryRelief {
     /** Most bytes that the provisional events of a stripe may take now. */
     private long provisionalBytesMax = Long.MAX_VALUE;
 
-    /** @param stripes a live view of the keeper's stripes */
-    MemoryRelief(MemoryBudget budget, Clock clock, Collection<StripeOwner> stripes) {
+    MemoryRelief(MemoryBudget budget, Clock clock) {
         this.budget = budget;
         this.clock = clock;
-        this.stripes = stripes;
         this.notBeforeNs = clock.monotonicNs();
     }
 
@@ -41,6 +52,30 @@ public final class MemoryRelief {
     public void changed(long difference) {
         bytes += difference;
         budget.changed(difference);
+    }
+
+    /**
+     * Gives a stripe another place in the line.
+     *
+     * @param oldest the stripe's oldest sealed chunk; null if it has none, and gets no place
+     */
+    public @Nullable Oldest place(StripeMemory memory, @Nullable Oldest before, @Nullable Chunk oldest) {
+        if (before != null) {
+            sealed.remove(before);
+        }
+        Oldest place = oldest == null ? null : new Oldest(oldest.last().ms(), numbers++, memory);
+        if (place != null) {
+            sealed.add(place);
+        }
+        return place;
+    }
+
+    public void windowOpened(StripeMemory memory) {
+        windows.add(memory);
+    }
+
+    public void closed(StripeMemory memory) {
+        windows.remove(memory);
     }
 
     /** Tries to make room for more bytes of a stripe that already holds {@code held}. False if that didn't help: then other keepers make room for the retry. */
@@ -65,7 +100,7 @@ public final class MemoryRelief {
         refused = false;
         provisionalBytesMax = Math.min(isShort ? budget.left() : Long.MAX_VALUE, budget.provisionalBytesMax());
         if (provisionalBytesMax < Long.MAX_VALUE) {
-            stripes.forEach(stripe -> stripe.memory.settleEarly());
+            windows.forEach(StripeMemory::settleEarly);
         }
     }
 
@@ -81,8 +116,8 @@ public final class MemoryRelief {
             return;
         }
         long freed = 0;
-        for (StripeOwner stripe : stripes) {
-            freed += stripe.memory.releaseArrivals();
+        for (StripeMemory memory : windows) {
+            freed += memory.releaseArrivals();
         }
         freed += freeOldest(wanted - freed, false);
         freed += freeOldest(wanted - freed, true);
@@ -93,26 +128,16 @@ public final class MemoryRelief {
 
     /** Releases the oldest chunks of all stripes; returns their bytes. */
     private long freeOldest(long wanted, boolean unfoldedToo) {
-        if (wanted <= 0) {
-            return 0;
-        }
-        PriorityQueue<StripeMemory> oldestFirst =
-                new PriorityQueue<>(Comparator.comparingLong(memory -> memory.nextLeavesMs(unfoldedToo)));
-        stripes.forEach(stripe -> offer(oldestFirst, stripe.memory, unfoldedToo));
         long freed = 0;
-        while (freed < wanted && !oldestFirst.isEmpty()) {
-            StripeMemory oldest = oldestFirst.remove();
-            StripeMemory next = oldestFirst.peek();
-            long untilMs = next == null ? Long.MAX_VALUE : next.nextLeavesMs(unfoldedToo);
-            freed += oldest.releaseOldest(wanted - freed, untilMs, unfoldedToo);
-            offer(oldestFirst, oldest, unfoldedToo);
+        Oldest at = sealed.isEmpty() ? null : sealed.first();
+        while (at != null && freed < wanted) {
+            if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
+                Oldest next = sealed.higher(at);
+                // The stripe gets a later place, where this walk meets it again.
+                freed += at.memory.releaseOldest(wanted - freed, next == null ? Long.MAX_VALUE : next.ms, unfoldedToo);
+            }
+            at = sealed.higher(at);
         }
         return freed;
-    }
-
-    private static void offer(PriorityQueue<StripeMemory> queue, StripeMemory memory, boolean unfoldedToo) {
-        if (memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
-            queue.add(memory);
-        }
     }
 }

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -66,8 +65,7 @@ public final class StreamDirectory implements Streams {
     final PrefixCounts listed = new PrefixCounts(this);
     private final Clock clock;
     final CallerContext callers;
-    /** All streams but the idle ones. */
-    final ConcurrentSkipListMap<String, KeeperStream> awake = new ConcurrentSkipListMap<>();
+    final AwakeStreams awake = new AwakeStreams();
     /** Null unless the shard has young streams. Set before anybody uses this directory. */
     volatile @Nullable IdleStreams idle;
     /** The streams that have changed. */
@@ -83,6 +81,9 @@ public final class StreamDirectory implements Streams {
     public final Lifetimes lifetimes;
 
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
+    private final List<Consumer<KeeperStream>> storageWatchers = new CopyOnWriteArrayList<>();
+    private final Consumer<KeeperStream> onChange = active::add;
+    private final Consumer<KeeperStream> onStored = this::stored;
 
     /**
      * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them archived
@@ -126,7 +127,7 @@ public final class StreamDirectory implements Streams {
     }
 
     KeeperStream stream(CatalogEntry entry, boolean isNew) {
-        return new KeeperStream(entry, isNew, keepers::open, active::add);
+        return new KeeperStream(entry, isNew, keepers::open, onChange, onStored);
     }
 
     /** Tells of each stream that is created, gets other settings, or ends from now on. The calls come on any thread. */
@@ -136,6 +137,28 @@ public final class StreamDirectory implements Streams {
 
     private void tell(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
+        stored(stream);
+    }
+
+    /**
+     * Tells of all streams that are awake, and from now on of each that is created, wakes, ends, is folded, or gets another record or cut.
+     * The calls come on any thread.
+     */
+    public void watchStorage(Consumer<KeeperStream> watcher) {
+        storageWatchers.add(watcher);
+        catalog.onRevised(this::revised);
+        view().forEach(watcher);
+    }
+
+    private void revised(StreamId id) {
+        KeeperStream stream = awake.get(id.name().value());
+        if (stream != null) {
+            stored(stream);
+        }
+    }
+
+    void stored(KeeperStream stream) {
+        storageWatchers.forEach(watcher -> watcher.accept(stream));
     }
 
     /** See {@link Catalog#inTurn}. */

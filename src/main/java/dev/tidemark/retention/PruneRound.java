@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,10 +28,14 @@ final class PruneRound {
     private static final Logger LOG = LoggerFactory.getLogger(PruneRound.class);
     private static final long RETRY_MS = 30_000;
 
+    /** Rounds after which the looks at idle streams are dropped. */
+    private static final int TIDY_ROUNDS = 10;
+
     private final Folds folds;
     private final Clock clock;
     private final TierRules tier;
-    private Map<StreamId, Look> looks = new HashMap<>();
+    private final Map<StreamId, Look> looks = new HashMap<>();
+    private int rounds;
     private boolean running;
 
     /**
@@ -38,7 +43,13 @@ final class PruneRound {
      *
      * @param nextMs time of the next look if nothing changes until then, Unix milliseconds
      */
-    private record Look(StreamSettings settings, Position watermark, Position prunable, Position cut, long nextMs) {}
+    private record Look(
+            LiveStream stream,
+            StreamSettings settings,
+            Position watermark,
+            Position prunable,
+            Position cut,
+            long nextMs) {}
 
     /** @param folds completes futures on the round's own thread */
     PruneRound(Folds folds, TierRules tier, Clock clock) {
@@ -47,32 +58,40 @@ final class PruneRound {
         this.clock = clock;
     }
 
-    /** Looks at the archives that may have to be pruned. Does nothing while the last round is under way, or if the time can't be true. */
+    /** False while the last round is under way, or if the time can't be true. */
+    boolean isReady() {
+        return !running && clock.trouble().isEmpty();
+    }
+
+    /** Looks at those of some archives that may have to be pruned. Does nothing unless the round {@link #isReady}. */
     void run(Collection<? extends LiveStream> streams) {
-        if (running || !clock.trouble().isEmpty()) {
+        if (!isReady()) {
             return;
         }
-        Map<StreamId, Look> known = looks;
-        looks = new HashMap<>();
+        if (++rounds % TIDY_ROUNDS == 0) {
+            looks.values().removeIf(look -> look.stream.isIdle() || look.stream.isDeleted());
+        }
         Deque<LiveStream> due = new ArrayDeque<>();
         for (LiveStream stream : streams) {
-            if (stream.settings().prunesArchive()
-                    || tier.localMaxAgeMs(stream) != Units.NONE
-                    || !stream.archiveCut().equals(ArchiveCut.NONE)) {
-                Look last = known.get(stream.id());
-                if (last == null || isDue(stream, last)) {
-                    due.add(stream);
-                } else {
-                    looks.put(stream.id(), last);
-                }
+            if (!isLimited(stream) || stream.isIdle() || stream.isDeleted()) {
+                looks.remove(stream.id());
+            } else if (isDue(stream, looks.get(stream.id()))) {
+                due.add(stream);
             }
         }
         running = true;
         next(due);
     }
 
-    private boolean isDue(LiveStream stream, Look last) {
-        return clock.wallMs() >= last.nextMs
+    private boolean isLimited(LiveStream stream) {
+        return stream.settings().prunesArchive()
+                || tier.localMaxAgeMs(stream) != Units.NONE
+                || !stream.archiveCut().equals(ArchiveCut.NONE);
+    }
+
+    private boolean isDue(LiveStream stream, @Nullable Look last) {
+        return last == null
+                || clock.wallMs() >= last.nextMs
                 || !last.prunable.equals(tier.prunable().of(stream.id()))
                 || !last.cut.equals(stream.archiveCut().files())
                 || !last.settings.equals(stream.settings())
@@ -108,7 +127,7 @@ final class PruneRound {
                 // A file that is old enough already waits for the tier.
                 nextMs = Math.max(ended.result().ms() + ageMs + 1, clock.wallMs() + RETRY_MS);
             }
-            looks.put(stream.id(), new Look(settings, watermark, prunable, cut, nextMs));
+            looks.put(stream.id(), new Look(stream, settings, watermark, prunable, cut, nextMs));
             next(due);
         });
     }

@@ -155,8 +155,16 @@ final class RetentionRound {
             long nextMs = beat.nextLookMs(stream, status);
             long inMs = Math.min(leftMs, nextMs == Long.MAX_VALUE ? nextMs : nextMs - clock.wallMs());
             if (inMs < Long.MAX_VALUE) {
-                lookIn(stream, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
+                lookWithin(stream, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
             }
+        }
+    }
+
+    /** Keeps a look that comes sooner. Otherwise each append to a busy stream would add one to {@link #order}. */
+    private void lookWithin(LiveStream stream, long delayMs) {
+        Long planned = looks.get(stream);
+        if (planned == null || planned - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
+            lookIn(stream, delayMs);
         }
     }
 

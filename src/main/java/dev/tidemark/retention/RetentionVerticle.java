@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.keeper.StreamVisits;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
@@ -36,7 +37,15 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     /** Number of closed streams that one look opens in order to trim them. */
     private static final int CLOSED_A_LOOK = 8;
 
+    /** Time until changes are taken again, for each stream that had one. So thousands of busy streams aren't looked at with each beat. */
+    private static final long CHANGE_LOOK_NS = 500_000;
+
+    private static final long CHANGES_NS_MAX = 500_000_000;
+
     private final StreamDirectory streams;
+    private final Clock clock;
+    private final StreamVisits archives;
+    private final StreamVisits liveLogs;
     private final Folds folds;
     private final RetentionRound round;
     private final PruneRound prunes;
@@ -44,11 +53,13 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     private final BooleanSupplier foldsAtOnce;
     private final SafeMark trimmable;
     private final Supplier<Future<MemoryPressure.Usage>> redisMemory;
+    private long changesAtNs;
 
     /**
      * @param pressure decides, together with the windows, which events stay in live logs
      * @param endangered true while events that aren't folded could be lost with a single machine; then they are folded at once
      * @param redisMemory asks Redis how full it is; completes on the caller's context
+     * @param visitsMax most unchanged streams in a round of pruning, or of making room in Redis
      */
     public RetentionVerticle(
             StreamDirectory streams,
@@ -58,8 +69,13 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             BooleanSupplier endangered,
             Supplier<Future<MemoryPressure.Usage>> redisMemory,
             Clock clock,
-            long foldLagMsMax) {
+            long foldLagMsMax,
+            int visitsMax) {
         this.streams = streams;
+        this.clock = clock;
+        archives = new StreamVisits(streams.view(), visitsMax);
+        liveLogs = new StreamVisits(streams.view(), visitsMax);
+        changesAtNs = clock.monotonicNs();
         this.folds = folds;
         this.pressure = pressure;
         this.trimmable = tier.trimmable();
@@ -82,7 +98,12 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     public Future<?> start() {
         beatIn(BEAT_MS);
         Beats.next(context, MEMORY_LOOK_MS, this::lookAtMemory);
-        vertx.setPeriodic(PRUNE_MS, timer -> prunes.run(streams.view()));
+        streams.watchStorage(archives::changed);
+        vertx.setPeriodic(PRUNE_MS, timer -> {
+            if (prunes.isReady()) {
+                prunes.run(archives.next());
+            }
+        });
         return Future.succeededFuture();
     }
 
@@ -90,11 +111,21 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         Beats.next(context, ms, () -> {
             boolean hasWork = false;
             try {
-                hasWork = round.run(streams.takeChanged());
+                hasWork = round.run(takeChanged()) || changesAtNs - clock.monotonicNs() > 0;
             } finally {
                 beatIn(beatMs(hasWork));
             }
         });
+    }
+
+    private List<LiveStream> takeChanged() {
+        long nowNs = clock.monotonicNs();
+        if (changesAtNs - nowNs > 0 && !foldsAtOnce.getAsBoolean()) {
+            return List.of();
+        }
+        List<LiveStream> changed = streams.takeChanged();
+        changesAtNs = nowNs + Math.min(CHANGES_NS_MAX, changed.size() * CHANGE_LOOK_NS);
+        return changed;
     }
 
     private long beatMs(boolean hasWork) {
@@ -110,7 +141,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
                 pressure.look(answered.result(), this::oldestFoldedMs);
             }
             if (foldsAtOnce.getAsBoolean()) {
-                lookAtAll();
+                lookAtUnchanged();
             }
             boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !foldsAtOnce.getAsBoolean();
             Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : MEMORY_LOOK_MS, this::lookAtMemory);
@@ -131,10 +162,11 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         return oldestMs;
     }
 
-    private void lookAtAll() {
+    /** The bounds of a full Redis move for all streams. Those with new events come with the beat. */
+    private void lookAtUnchanged() {
         int closed = 0;
         List<LiveStream> open = new ArrayList<>();
-        for (LiveStream stream : streams.view()) {
+        for (LiveStream stream : liveLogs.next()) {
             if (stream.snapshot(0).isOpen()) {
                 open.add(stream);
             } else if (pressure.isOn() && closed++ < CLOSED_A_LOOK) {

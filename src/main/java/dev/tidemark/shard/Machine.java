@@ -37,6 +37,9 @@ public interface Machine {
 
     int cores();
 
+    /** Most streams that a round of a periodic job visits although they haven't changed. */
+    int visitsMax();
+
     /** The disk of the archives. */
     Disk disk();
 

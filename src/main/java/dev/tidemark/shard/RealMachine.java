@@ -69,4 +69,9 @@ public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implement
     public boolean await(CountDownLatch latch, long msMax) throws InterruptedException {
         return latch.await(msMax, TimeUnit.MILLISECONDS);
     }
+
+    @Override
+    public int visitsMax() {
+        return 2_000;
+    }
 }

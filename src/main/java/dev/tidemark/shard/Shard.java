@@ -179,7 +179,8 @@ public final class Shard {
                 liveLog.replicas()::areMissing,
                 this::redisMemory,
                 clock,
-                options.foldMaxLagMs());
+                options.foldMaxLagMs(),
+                machine.visitsMax());
         storage.attach(catalog, streams, retention);
         if (!found.young().own().isEmpty()) {
             Runnable leave = streams.shareHeap(memory);

@@ -153,7 +153,8 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
                 new CatalogEntry(new StreamRecord(id, chosen, created, false), StreamSettings.DEFAULT.with(chosen)),
                 !restarted,
                 live -> keeper.stripe(live, 0).open(),
-                changed -> {});
+                changed -> {},
+                stored -> {});
     }
 
     /** The stream that takes entries in now. */

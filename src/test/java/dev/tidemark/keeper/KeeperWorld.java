@@ -174,7 +174,8 @@ public final class KeeperWorld implements SealedChunks {
                 new CatalogEntry(new StreamRecord(STREAM, chosen, checked.wallMs(), false), settings),
                 streamIsNew,
                 this::openStripes,
-                changed -> {});
+                changed -> {},
+                stored -> {});
         keeper.connect().onComplete(decided -> {});
     }
 

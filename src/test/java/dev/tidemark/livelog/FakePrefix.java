@@ -29,6 +29,9 @@ public final class FakePrefix implements LiveLog {
     public static final class Reported {
         public String fsync = "always";
         public boolean isFull;
+
+        /** True while the writes of ends never arrive, although other commands do. */
+        public boolean losesEnds;
     }
 
     private final FakeLiveLog redis;
@@ -316,6 +319,9 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public Future<Void> write(StreamName stream, String text) {
+            if (reported.losesEnds) {
+                return Future.failedFuture(new LiveLogException(LiveLogException.Kind.UNKNOWN, "the connection broke"));
+            }
             return run("end " + stream, () -> redis.texts.merge(END + stream.value(), text, Ends::later));
         }
 

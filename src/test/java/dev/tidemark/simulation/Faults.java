@@ -17,7 +17,7 @@ import java.util.Map;
  * <ul>
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
  * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged.
- * <li>Redis is unreachable or full; connections break, and their commands arrive late or never.
+ * <li>Redis is unreachable or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
  * <li>Others remove records of groups from Redis while the owner is down.
  * <li>The tier fails all requests or some. The disk is full, or forces fail. The clock jumps.
@@ -211,6 +211,19 @@ final class Faults {
         world.time.run(20);
         site.kill(false);
         damageQueueEnd();
+        site.start();
+    }
+
+    /** Loses the ends that some work makes the owner write. Then kills the owner, and lets the next one start without the tier. */
+    void dieWithoutEnds(Runnable work) throws IOException {
+        world.note("the writes of ends are lost");
+        site.trouble(3_000);
+        world.redisReports.losesEnds = true;
+        work.run();
+        site.run(2_000);
+        site.kill(false);
+        world.redisReports.losesEnds = false;
+        tierOutage(100);
         site.start();
     }
 

@@ -40,7 +40,12 @@ abstract class Owner {
     Owner(World world, Plan plan, Path data) throws IOException {
         this.world = world;
         configuration = plan.configuration(Files.createDirectories(data));
-        machine = new SimulatedMachine(world, data, plan.smallMemory() ? 256 << 10 : 64 << 20, configuration.limits());
+        machine = new SimulatedMachine(
+                world,
+                data,
+                plan.smallMemory() ? 256 << 10 : 64 << 20,
+                plan.smallMemory() ? 1 : 100,
+                configuration.limits());
         main = newContext();
         clients = List.of(newContext(), newContext());
     }

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /**
  * The settings that a seed draws, and the faults that it may meet. Each seed leaves some things out, so that the others meet more often.
  *
- * @param smallMemory true if readers and keepers have little memory
+ * @param smallMemory true if readers and keepers have little memory, and periodic jobs visit unchanged streams one by one
  * @param clockGoesBack true if the clock is also set back
  */
 record Plan(

@@ -57,15 +57,7 @@ final class ShardSimulation {
         world.count(plan.defaultLags() ? "default lags" : "short lags");
         try {
             site.start();
-            if (plan.young() && plan.streams().contains(StreamKind.FINISHING) && world.oneIn(3)) {
-                outageWhileAllAreIdle();
-            } else if (plan.loss() == Plan.Loss.QUEUE_END
-                    && plan.streams().get(0).arrivesInOrder()) {
-                site.owner.await("a creation", writers.create(plan.streams().get(0)));
-                appendToAll();
-                faults.dieAfterARest();
-                readAll();
-            }
+            firstFaults();
             for (int i = 0; i < STEPS; i++) {
                 step();
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
@@ -154,7 +146,36 @@ final class ShardSimulation {
         }
     }
 
-    /** Comes first, because later some stream with a lifetime is nearly always awake. */
+    /** Runs orders of faults that need a quiet shard, which the steps seldom leave. */
+    private void firstFaults() throws IOException {
+        if (plan.young() && plan.streams().contains(StreamKind.FINISHING) && world.oneIn(3)) {
+            outageWhileAllAreIdle();
+        } else if (plan.loss() == Plan.Loss.QUEUE_END) {
+            createLasting();
+            appendToAll();
+            faults.dieAfterARest();
+            readAll();
+        } else if (plan.inCluster() && world.oneIn(6)) {
+            createLasting();
+            pause(3_000);
+            faults.dieWithoutEnds(() -> {
+                for (int i = 0; i < 4; i++) {
+                    appendToAll();
+                    streams().forEach(stream -> site.owner.await("a fold", writers.fold(stream)));
+                }
+            });
+            readAll();
+        }
+    }
+
+    /** Creates a stream that begins young, and has no lifetime. */
+    private void createLasting() {
+        plan.streams().stream()
+                .filter(List.of(StreamKind.PLAIN, StreamKind.QUIET, StreamKind.AGING)::contains)
+                .findFirst()
+                .ifPresent(kind -> site.owner.await("a creation", writers.create(kind)));
+    }
+
     private void outageWhileAllAreIdle() throws IOException {
         site.owner.await("a creation", writers.create(StreamKind.FINISHING));
         appendToAll();

@@ -250,6 +250,9 @@ public final class StripeKeeper extends StripeOwner {
             tryResume();
         } else {
             sendWaiting();
+            if (queue.hasWaiting()) {
+                keeper.watch(this);
+            }
         }
     }
 
@@ -463,10 +466,10 @@ public final class StripeKeeper extends StripeOwner {
         return isQuiet() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
-    /** Thousands of young streams may wait for nothing but the seal of their only chunk. */
+    /** Thousands of streams may wait for nothing but the seal of their chunk. */
     @Override
     public long sleepMs() {
-        return state == State.OPEN && stream.isNewAndYoung() && isQuiet() ? memory.sealsInMs() : 0;
+        return state == State.OPEN && isQuiet() ? memory.sealsInMs() : 0;
     }
 
     @Override

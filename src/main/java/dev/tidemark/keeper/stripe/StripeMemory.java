@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.MemoryRelief;
 import dev.tidemark.keeper.SealedChunks;
 import dev.tidemark.keeper.Siblings;
 import dev.tidemark.keeper.append.AppendQueue;
@@ -61,6 +62,11 @@ public final class StripeMemory {
     private long activeSinceNs;
     /** Monotonic time at which the stripe was last used. */
     private long usedNs;
+
+    /** The oldest sealed chunk that {@link MemoryRelief} knows of, and the place that the stripe has there. */
+    private @Nullable Chunk oldest;
+
+    private MemoryRelief.@Nullable Oldest place;
 
     /** @param queue the appends in flight, which hold back the frontier */
     StripeMemory(StripeContext context, AppendQueue queue) {
@@ -122,6 +128,7 @@ public final class StripeMemory {
     }
 
     private AcceptanceWindow window(Position lastEntry) {
+        context.loop.memory.windowOpened(this);
         return new AcceptanceWindow(
                 stream.node(index), context.clock, frontier(), new ArrivalLog(context.stripe, lastEntry));
     }
@@ -144,6 +151,7 @@ public final class StripeMemory {
     void close() {
         timeline = null;
         window = null;
+        context.loop.memory.closed(this);
         countMemory();
     }
 
@@ -309,6 +317,11 @@ public final class StripeMemory {
         bytes += window == null ? 0 : window.arrivals().bytes();
         context.loop.memory.changed(bytes - context.heldBytes);
         context.heldBytes = bytes;
+        Chunk first = timeline == null || timeline.sealed() == 0 ? null : timeline.oldest();
+        if (first != oldest) {
+            oldest = first;
+            place = context.loop.memory.place(this, place, first);
+        }
     }
 
     /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
@@ -418,8 +431,8 @@ public final class StripeMemory {
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
-        return chunks.release((oldest, freed) ->
-                        !oldest.last().isAfter(watermark) && chunks.count() - oldest.count() >= keepEvents)
+        return chunks.release((chunk, freed) ->
+                        !chunk.last().isAfter(watermark) && chunks.count() - chunk.count() >= keepEvents)
                 > 0;
     }
 
@@ -508,9 +521,9 @@ public final class StripeMemory {
     public long releaseOldest(long bytesWanted, long untilMs, boolean unfoldedToo) {
         Position through = mayLeaveThrough(unfoldedToo);
         long released = timeline()
-                .release((oldest, freed) -> freed < bytesWanted
-                        && !oldest.last().isAfter(through)
-                        && (freed == 0 || oldest.last().ms() <= untilMs));
+                .release((chunk, freed) -> freed < bytesWanted
+                        && !chunk.last().isAfter(through)
+                        && (freed == 0 || chunk.last().ms() <= untilMs));
         if (released > 0) {
             publish();
         }

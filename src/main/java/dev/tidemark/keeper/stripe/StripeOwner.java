@@ -66,7 +66,7 @@ public abstract class StripeOwner {
     /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if nothing here waits for time to pass. */
     public abstract long tickMs();
 
-    /** Time from now in which no tick is needed, unless the keeper is asked to watch the stripe again. */
+    /** Time from now in which no tick is needed, unless the stripe then asks for ticks at a shorter pause. */
     public long sleepMs() {
         return 0;
     }

@@ -1,9 +1,13 @@
 package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.catalog.Catalog;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.keeper.StreamVisits;
 import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
@@ -14,8 +18,12 @@ import dev.tidemark.tier.sync.TierStop;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The storage of a single server that copies its archives to a tier. The disk still counts, so the tier may be unreachable. */
 public class WithTier extends OnDisk {
@@ -25,6 +33,12 @@ public class WithTier extends OnDisk {
     final TierSync tier;
     final TierStop stop;
     private final TierRules rules;
+
+    /** Null until the streams are attached. */
+    private volatile @Nullable StreamVisits visits;
+
+    /** Young streams whose trims wait for the next upload of the shared queue. Guarded by itself. */
+    private final Set<KeeperStream> uncopied = new LinkedHashSet<>();
 
     public WithTier(Ground ground) {
         super(ground);
@@ -55,6 +69,51 @@ public class WithTier extends OnDisk {
     }
 
     // ---- in addition to the disk
+
+    @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        super.attach(catalog, streams, retention);
+        StreamVisits ofUploads =
+                new StreamVisits(streams.view(), ground.machine().visitsMax());
+        visits = ofUploads;
+        streams.watchStorage(ofUploads::changed);
+        if (young.exist() && Objects.requireNonNull(ground.options().tier()).required()) {
+            streams.watchStorage(this::awaitCopy);
+        }
+    }
+
+    /** An upload of the shared queue may come before the news of a fold, so the copy is checked after the stream is noted. */
+    private void awaitCopy(KeeperStream stream) {
+        if (young.queue().has(stream.id())) {
+            synchronized (uncopied) {
+                uncopied.add(stream);
+            }
+            if (forgetIfCopied(stream) && stream.snapshot(0).isOpen()) {
+                uploaded(stream);
+            }
+        }
+    }
+
+    /** Forgets a stream that waits for no further upload of the shared queue. False if it waits, or was forgotten. */
+    private boolean forgetIfCopied(KeeperStream stream) {
+        synchronized (uncopied) {
+            return (!young.queue().has(stream.id()) || young.isCopied(stream.id(), copied()))
+                    && uncopied.remove(stream);
+        }
+    }
+
+    private void queueUploaded() {
+        List<KeeperStream> waiting;
+        synchronized (uncopied) {
+            waiting = List.copyOf(uncopied);
+        }
+        for (KeeperStream stream : waiting) {
+            var unused = forgetIfCopied(stream);
+            if (!stream.isIdle() && !stream.isDeleted()) {
+                uploaded(stream);
+            }
+        }
+    }
 
     final void mayTrim(LiveStream stream) {
         fold.copySeam(stream);
@@ -140,6 +199,11 @@ public class WithTier extends OnDisk {
         }
 
         @Override
+        public Collection<? extends LiveStream> visit() {
+            return Objects.requireNonNull(visits).next();
+        }
+
+        @Override
         public TierUpload.Source source(LiveStream stream) {
             StreamId id = stream.id();
             return young.queue().has(id)
@@ -165,10 +229,7 @@ public class WithTier extends OnDisk {
         @Override
         public void copied(StreamId id) {
             if (id.name().isShared()) {
-                streams().stream()
-                        .map(LiveStream::id)
-                        .filter(young.queue()::has)
-                        .forEach(this::copied);
+                queueUploaded();
                 return;
             }
             KeeperStream stream = WithTier.this.streams().find(id);

@@ -111,9 +111,12 @@ final class YoungQueue {
 
     /** See {@link IdleRound.Archives#hasForGood}. */
     boolean hasForGood(StreamId id, SafeMark copied) {
-        return queue.isIndexed(id)
-                && !queue.hasLost(id)
-                && queue.isCopied(id, copied.of(Objects.requireNonNull(queueId)));
+        return queue.isIndexed(id) && !queue.hasLost(id) && isCopied(id, copied);
+    }
+
+    /** True if the tier has the newest entry of a stream. */
+    boolean isCopied(StreamId id, SafeMark copied) {
+        return queue.isCopied(id, copied.of(Objects.requireNonNull(queueId)));
     }
 
     // ---- upkeep

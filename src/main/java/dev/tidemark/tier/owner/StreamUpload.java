@@ -18,6 +18,12 @@ import org.slf4j.LoggerFactory;
 final class StreamUpload {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpload.class);
 
+    /** Bytes of local files that make a stream due at once. */
+    private static final long BYTES_DUE = 32 << 20;
+
+    /** Entries that make the shared queue due at once. Its streams may be waiting to become idle. */
+    private static final long ENTRIES_DUE = 1_000;
+
     private final TierObjects objects;
     private final boolean filesLeave;
     private final SegmentRetention retention;
@@ -27,6 +33,9 @@ final class StreamUpload {
     boolean known;
     /** Time since when the tier lacks something; 0 if it has everything. */
     long behindSinceNs;
+
+    /** Its place among the {@link DueUploads}; null if it has none. */
+    DueUploads.@Nullable Waiting waiting;
     /** True if the last turn ended before everything was copied. */
     boolean goesOn;
     /** Number of steps in a row that have failed. Such streams go last. */
@@ -110,10 +119,18 @@ final class StreamUpload {
     }
 
     /** Number of entries that the copy of the shared queue lacks, or more; 0 for a stream. */
-    long newEntries() {
+    private long newEntries() {
         return id().name().isShared()
                 ? archive().readableThrough().ms() - objects.through(id()).ms()
                 : 0;
+    }
+
+    /** True if the next segment must not wait for its age. */
+    boolean isUrgent() {
+        return goesOn
+                || newBytes() >= BYTES_DUE
+                || newEntries() >= ENTRIES_DUE
+                || source.awaited().isAfter(objects.through(id()));
     }
 
     /** Notes that the segment of {@link #storeSegment}, which began at {@code beganNs}, counts now. */

@@ -11,7 +11,6 @@ import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -57,7 +56,7 @@ public final class Tier {
             Path data,
             int servers,
             Pace pace,
-            Supplier<Collection<TierUpload.Source>> sources,
+            TierUpload.Sources sources,
             Consumer<StreamId> moved,
             Clock clock) {
         showsOnlyCopied = owner.isAppointed();

@@ -1,5 +1,6 @@
 package dev.tidemark.tier.owner;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -15,8 +16,8 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,8 +33,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Copies the archives into the tier, behind the fold. A stream is due when much was folded since its last segment, or when something has been
- * waiting for {@code tier.max_lag}. Uploads for age are limited, oldest first: with many slow streams the lag grows, not the bill.
+ * Copies the archives into the tier, behind the fold. A beat looks at the streams that may have changed, and uploads the {@link DueUploads}.
  *
  * <p>Streams are uploaded side by side, one segment each, and one look at the owner then confirms all these segments. A stream that fails
  * holds up no other, and is tried again later. Nothing that a failed upload left behind does harm: the next segment covers it. Calls block;
@@ -41,10 +41,6 @@ import org.slf4j.event.Level;
  */
 public final class TierUpload {
     private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
-    /** Bytes of local files that make a stream due at once. */
-    private static final long BYTES_DUE = 32 << 20;
-    /** Entries that make the shared queue due at once. Its streams may be waiting to become idle. */
-    private static final long ENTRIES_DUE = 1_000;
     /** Segments of one stream before others have their turn. */
     private static final int TURN_SEGMENTS = 8;
 
@@ -60,20 +56,25 @@ public final class TierUpload {
     /** Failed streams after which a round gives up, because the store seems to be away. */
     private static final int FAILURES_MAX = 16;
 
-    /** Time after {@link #finish} without uploads for age. The next owner of a shard would have to copy those streams again. */
-    private static final long FINISHED_NS = 3_000_000_000L;
-
     private static final long RETRY_NS_MIN = 1_000_000_000L;
     private static final long RETRY_NS_MAX = 30_000_000_000L;
 
     private final TierObjects objects;
-    private final Supplier<Collection<Source>> sources;
+    private final Sources sources;
     private final Consumer<StreamId> moved;
     private final Clock clock;
-    private final long maxLagNs;
-    private final int uploadsPerMinute;
+    private final DueUploads due;
     private final boolean filesLeave;
     private final Map<StreamId, StreamUpload> streams = new HashMap<>();
+
+    /** Streams that the next beat looks at in any case, because their last step wasn't the last one or has failed. */
+    private final Set<StreamUpload> again = new LinkedHashSet<>();
+
+    /** See {@link StreamUpload#uncompared}. */
+    private final Set<StreamUpload> uncompared = new LinkedHashSet<>();
+
+    /** Deleted streams that lack their tombstones. */
+    private final Set<StreamId> gone = new LinkedHashSet<>();
 
     /** Deleted streams that have their tombstones, until {@link #remove} has told that nothing else is left. */
     private final Set<StreamId> buried = new HashSet<>();
@@ -85,9 +86,6 @@ public final class TierUpload {
     /** The failures of streams in the present round. Any thread. */
     private final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
 
-    private double uploadsLeft;
-    private long countedNs;
-    private long restsUntilNs;
     private long retryAtNs;
     private long retryNs = RETRY_NS_MIN;
 
@@ -121,6 +119,26 @@ public final class TierUpload {
         }
     }
 
+    /** The streams of the server. */
+    public interface Sources {
+        Collection<Source> all();
+
+        /** The streams for a beat. They include each that has changed since the last call. */
+        default Visit next() {
+            return new Visit(all(), List.of(), true);
+        }
+
+        /** The shared queue, if there is one. */
+        default Optional<Source> queue() {
+            return all().stream()
+                    .filter(source -> source.id().name().isShared())
+                    .findAny();
+        }
+    }
+
+    /** @param isAll true if each stream that isn't among the present ones was deleted too */
+    public record Visit(Collection<Source> present, Collection<StreamId> deleted, boolean isAll) {}
+
     /** Work on one stream that waits for the store. */
     private interface Step {
         void run(StreamUpload stream) throws IOException;
@@ -128,7 +146,7 @@ public final class TierUpload {
 
     TierUpload(
             TierObjects objects,
-            Supplier<Collection<Source>> sources,
+            Sources sources,
             Consumer<StreamId> moved,
             Clock clock,
             Tier.Pace pace,
@@ -137,24 +155,20 @@ public final class TierUpload {
         this.sources = sources;
         this.moved = moved;
         this.clock = clock;
-        this.maxLagNs = pace.maxLagMs() * 1_000_000;
-        this.uploadsPerMinute = pace.uploadsPerMinute();
+        due = new DueUploads(clock, pace, figures);
         this.filesLeave = pace.filesLeave();
         this.figures = figures;
-        uploadsLeft = uploadsPerMinute;
-        countedNs = clock.monotonicNs();
-        retryAtNs = countedNs;
-        restsUntilNs = countedNs;
+        retryAtNs = clock.monotonicNs();
     }
 
     /**
-     * Looks at all streams and uploads what is due. Never fails: {@link #figures} tell of trouble.
+     * Uploads what is due. Never fails: {@link #figures} tell of trouble.
      *
      * @param everything true to upload whatever the tier lacks, however little that is
      */
     public void beat(boolean everything) {
         if (clock.monotonicNs() - retryAtNs >= 0) {
-            run(everything);
+            run(sources::next, everything);
         }
     }
 
@@ -163,9 +177,9 @@ public final class TierUpload {
         long before;
         do {
             before = figures.segments();
-            run(true);
+            run(() -> new Visit(sources.all(), List.of(), true), true);
         } while (!stopped && !figures.isReached() && figures.segments() > before);
-        restsUntilNs = clock.monotonicNs() + FINISHED_NS;
+        due.pause();
     }
 
     /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
@@ -198,11 +212,11 @@ public final class TierUpload {
         objects.load();
         bury(deleted);
         var unused = objects.deletions.turn();
-        List<StreamId> gone = deleted.stream()
+        List<StreamId> removed = deleted.stream()
                 .filter(stream -> !objects.records.isBeingRemoved(stream))
                 .toList();
-        gone.forEach(buried::remove);
-        return gone;
+        removed.forEach(buried::remove);
+        return removed;
     }
 
     /** Uploads all entries of the shared queue, if there is one. */
@@ -218,8 +232,9 @@ public final class TierUpload {
     }
 
     private void copyQueueAlone() throws IOException {
-        for (Source queue : sources.get()) {
-            Position end = queue.id().name().isShared() ? queue.archive().get().readableThrough() : Position.ZERO;
+        Source queue = sources.queue().orElse(null);
+        if (queue != null) {
+            Position end = queue.archive().get().readableThrough();
             if (end.isAfter(objects.through(queue.id()))) {
                 objects.look.now();
                 upload(look(List.of(queue)), true, true);
@@ -257,7 +272,7 @@ public final class TierUpload {
         objects.leave(mark);
     }
 
-    private void run(boolean everything) {
+    private void run(Supplier<Visit> next, boolean everything) {
         if (stopped) {
             return;
         }
@@ -265,19 +280,24 @@ public final class TierUpload {
         try {
             failures.clear();
             objects.load();
-            Collection<Source> present = sources.get();
-            boolean first = streams.isEmpty() && !present.isEmpty();
-            var unused = look(present);
-            List<StreamId> gone = gone(present);
-            List<StreamUpload> due = due(everything);
-            tellLag();
-            if (everything && !due.isEmpty()) {
+            Visit visit = next.get();
+            boolean first = streams.isEmpty() && !visit.present.isEmpty();
+            noteGone(visit);
+            visit.present.forEach(this::add);
+            List<StreamUpload> some = due.take(lookAt(List.copyOf(again)), everything);
+            again.addAll(some);
+            due.tellLag();
+            if (everything && !some.isEmpty()) {
                 objects.look.now();
             }
             objects.look.nowAndThen();
-            upload(due, everything, false);
-            bury(gone);
-            gone.forEach(buried::remove);
+            upload(some, everything, false);
+            List<StreamId> deleted = List.copyOf(gone);
+            bury(deleted);
+            gone.clear();
+            deleted.forEach(buried::remove);
+            again.removeIf(stream ->
+                    stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
             // Clients wait for the first look.
             if (!first && !stopped) {
                 compareRecords();
@@ -294,7 +314,7 @@ public final class TierUpload {
             retryAtNs = clock.monotonicNs() + retryNs;
             retryNs = Math.min(RETRY_NS_MAX, 2 * retryNs);
         } finally {
-            tellLag();
+            due.tellLag();
             figures.asks(false);
         }
     }
@@ -337,13 +357,20 @@ public final class TierUpload {
 
     /** Finds out what the tier lacks of some streams. Most of them need no request for that. */
     private List<StreamUpload> look(Collection<Source> some) throws IOException {
-        List<StreamUpload> all = new ArrayList<>();
+        return lookAt(some.stream().map(this::add).toList());
+    }
+
+    @CanIgnoreReturnValue
+    private StreamUpload add(Source source) {
+        StreamUpload stream = streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave));
+        stream.source = source;
+        again.add(stream);
+        return stream;
+    }
+
+    private List<StreamUpload> lookAt(List<StreamUpload> all) throws IOException {
         List<StreamUpload> unsettled = new ArrayList<>();
-        for (Source source : some) {
-            StreamUpload stream =
-                    streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave));
-            stream.source = source;
-            all.add(stream);
+        for (StreamUpload stream : all) {
             if (stream.isSettled()) {
                 compare(stream);
             } else {
@@ -362,69 +389,31 @@ public final class TierUpload {
             progress.moved(() -> count + " of " + unsettled.size() + " streams are compared with the tier");
         });
         unsettled.stream().filter(stream -> stream.known).forEach(this::compare);
+        unsettled.stream().filter(stream -> stream.uncompared).forEach(uncompared::add);
         return all;
     }
 
     /** Tells readers and trims how far the copy is. */
     private void compare(StreamUpload stream) {
-        if (stream.compare(clock.monotonicNs())) {
+        boolean hasMoved = stream.compare(clock.monotonicNs());
+        due.note(stream);
+        if (hasMoved) {
             moved.accept(stream.id());
         }
     }
 
     private void compareRecords() throws IOException {
-        List<StreamUpload> some = streams.values().stream()
-                .filter(stream -> stream.uncompared)
-                .limit(BEAT_RECORDS)
-                .toList();
-        var unused = each(some, StreamUpload::storeRecord);
-    }
-
-    /** The streams to upload now, in the order in which they began to wait. */
-    private List<StreamUpload> due(boolean everything) {
-        long now = clock.monotonicNs();
-        uploadsLeft = Math.min(uploadsPerMinute, uploadsLeft + (now - countedNs) / 60e9 * uploadsPerMinute);
-        countedNs = now;
-        List<StreamUpload> waiting = new ArrayList<>(streams.values());
-        waiting.removeIf(stream -> stream.behindSinceNs == 0);
-        waiting.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
-                .thenComparingLong(stream -> stream.behindSinceNs - now));
-        boolean limited = false;
-        List<StreamUpload> due = new ArrayList<>();
-        for (StreamUpload stream : waiting) {
-            if (everything
-                    || stream.goesOn
-                    || stream.newBytes() >= BYTES_DUE
-                    || stream.newEntries() >= ENTRIES_DUE
-                    || stream.source.awaited.isAfter(objects.through(stream.id()))) {
-                due.add(stream);
-            } else if (now - stream.behindSinceNs >= maxLagNs && now - restsUntilNs >= 0) {
-                limited = uploadsLeft < 1;
-                if (!limited) {
-                    uploadsLeft--;
-                    due.add(stream);
-                }
-            }
-        }
-        figures.limited(limited);
-        return due;
-    }
-
-    private void tellLag() {
-        long now = clock.monotonicNs();
-        LongSummaryStatistics lags = streams.values().stream()
-                .filter(stream -> stream.behindSinceNs != 0)
-                .mapToLong(stream -> now - stream.behindSinceNs)
-                .summaryStatistics();
-        figures.behind((int) lags.getCount(), now - Math.max(0, lags.getMax()));
+        List<StreamUpload> some = uncompared.stream().limit(BEAT_RECORDS).toList();
+        var unused = each(some.stream().filter(stream -> stream.uncompared).toList(), StreamUpload::storeRecord);
+        some.stream().filter(stream -> !stream.uncompared).forEach(uncompared::remove);
     }
 
     // ---- uploads
 
     /** Gives each stream a turn. Small streams go first, so that their safe marks don't wait for large uploads. */
-    private void upload(List<StreamUpload> due, boolean everything, boolean awaited) throws IOException {
+    private void upload(List<StreamUpload> some, boolean everything, boolean awaited) throws IOException {
         Map<Boolean, List<StreamUpload>> bySize =
-                due.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
+                some.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
         ProgressLog progress = new ProgressLog(clock, LOG::info);
         int done = 0;
         for (boolean large : List.of(false, true)) {
@@ -436,7 +425,7 @@ public final class TierUpload {
                 for (int turn = 0; !left.isEmpty() && (everything || turn < TURN_SEGMENTS); turn++) {
                     left = storeOneEach(left, turn == 0, awaited);
                     int count = done + size - left.size();
-                    progress.moved(() -> count + " of " + due.size() + " streams are copied to the tier");
+                    progress.moved(() -> count + " of " + some.size() + " streams are copied to the tier");
                 }
                 done += size;
             }
@@ -462,14 +451,29 @@ public final class TierUpload {
 
     // ---- deleted streams
 
-    /** The streams that were deleted since this server has started. The copies of all others stay: their files may just be missing. */
-    private List<StreamId> gone(Collection<Source> present) {
-        Set<StreamId> gone = new HashSet<>(streams.keySet());
-        present.forEach(source -> gone.remove(source.id()));
-        streams.values().removeIf(stream -> gone.contains(stream.id()) && !stream.known);
-        gone.retainAll(streams.keySet());
-        gone.forEach(id -> Objects.requireNonNull(streams.get(id)).behindSinceNs = 0);
-        return List.copyOf(gone);
+    /** Notes the streams that were deleted since this server has started. The copies of all others stay: their files may just be missing. */
+    private void noteGone(Visit visit) {
+        Set<StreamId> deleted = new LinkedHashSet<>(visit.isAll ? streams.keySet() : visit.deleted);
+        if (visit.isAll) {
+            visit.present.forEach(source -> deleted.remove(source.id()));
+        }
+        for (StreamId id : deleted) {
+            StreamUpload stream = streams.get(id);
+            forget(id);
+            if (stream != null && stream.known) {
+                gone.add(id);
+            }
+        }
+    }
+
+    private void forget(StreamId id) {
+        StreamUpload stream = streams.remove(id);
+        if (stream != null) {
+            stream.behindSinceNs = 0;
+            due.note(stream);
+            again.remove(stream);
+            uncompared.remove(stream);
+        }
     }
 
     /** Stores the tombstones of deleted streams, after the shared queue, whose older entries may have them. Later beats delete their objects. */
@@ -489,7 +493,8 @@ public final class TierUpload {
                         return stream;
                     },
                     stream -> {
-                        streams.remove(stream);
+                        forget(stream);
+                        gone.remove(stream);
                         buried.add(stream);
                     });
         }

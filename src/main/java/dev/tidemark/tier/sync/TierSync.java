@@ -21,13 +21,16 @@ import dev.tidemark.tier.owner.TierUpload;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -72,6 +75,9 @@ public final class TierSync {
     /** The things that the tier needs of its shard. Asked only while the shard runs, on any thread. */
     public interface Ports {
         Collection<? extends LiveStream> streams();
+
+        /** The streams for a beat, with each whose archive or record has changed since the last call. Some may be deleted. */
+        Collection<? extends LiveStream> visit();
 
         /** The archive of a stream, and the revision of its record. For a young stream, those of the shared queue. */
         TierUpload.Source source(LiveStream stream);
@@ -127,6 +133,9 @@ public final class TierSync {
     /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
+    /** The visited streams that are {@link #urgent}. On the worker for uploads. */
+    private final Set<LiveStream> hurried = new LinkedHashSet<>();
+
     /** Time of the last beat that reached the tier, or of the start. */
     private volatile long reachedNs;
 
@@ -156,7 +165,7 @@ public final class TierSync {
                 data.path(),
                 shards,
                 new Tier.Pace(options.maxLagMs(), options.uploadsPerMinute(), options.localMaxAgeMs() != Units.NONE),
-                () -> sources(shard),
+                new ShardSources(),
                 required ? shard::copied : stream -> {},
                 clock);
         safe = shard.withYoung(tier::safe);
@@ -176,6 +185,36 @@ public final class TierSync {
         return sources.collect(Collectors.toMap(
                         TierUpload.Source::id, source -> source, (one, same) -> one, LinkedHashMap::new))
                 .values();
+    }
+
+    private final class ShardSources implements TierUpload.Sources {
+        @Override
+        public Collection<TierUpload.Source> all() {
+            return sources(shard);
+        }
+
+        @Override
+        public TierUpload.Visit next() {
+            List<TierUpload.Source> present = new ArrayList<>();
+            List<StreamId> ended = new ArrayList<>();
+            for (LiveStream stream : shard.visit()) {
+                if (stream.isDeleted()) {
+                    ended.add(stream.id());
+                } else {
+                    present.add(shard.source(stream));
+                    if (required && isUrgent(stream, safe)) {
+                        hurried.add(stream);
+                    }
+                }
+            }
+            queue().ifPresent(present::add);
+            return new TierUpload.Visit(distinct(present.stream()), ended, false);
+        }
+
+        @Override
+        public Optional<TierUpload.Source> queue() {
+            return shard.sharedQueue();
+        }
     }
 
     /** The tier's part in one stop of the shard. */
@@ -303,7 +342,8 @@ public final class TierSync {
             if (figures().isReached()) {
                 reachedNs = clock.monotonicNs();
                 if (required) {
-                    tier.upload.now(distinct(urgent(shard, safe).map(shard::source)));
+                    hurried.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
+                    tier.upload.now(distinct(hurried.stream().map(shard::source)));
                 }
             }
             return this;
@@ -335,9 +375,14 @@ public final class TierSync {
 
     /** The streams with events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
     static Stream<? extends LiveStream> urgent(Ports shard, SafeMark safe) {
-        return shard.streams().stream()
-                .filter(stream -> !stream.id().generation().isAdopted())
-                .filter(stream -> stream.foldSoonThrough().isAfter(safe.of(stream.id())));
+        return shard.streams().stream().filter(stream -> isUrgent(stream, safe));
+    }
+
+    private static boolean isUrgent(LiveStream stream, SafeMark safe) {
+        Position through = stream.foldSoonThrough();
+        return !through.equals(Position.ZERO)
+                && !stream.id().generation().isAdopted()
+                && through.isAfter(safe.of(stream.id()));
     }
 
     /** True if there are events that only this server may have. Any thread. */

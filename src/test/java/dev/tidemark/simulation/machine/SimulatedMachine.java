@@ -32,6 +32,7 @@ public final class SimulatedMachine implements Machine {
     private final World world;
     private final Path data;
     private final long bootId;
+    private final int visitsMax;
     private final Vertx vertx;
     private final Clock clock;
     private final MemoryPool memory;
@@ -42,7 +43,8 @@ public final class SimulatedMachine implements Machine {
     private long writesLeft = Long.MAX_VALUE;
 
     /** @param data the data directory, at a path that no other process has had */
-    public SimulatedMachine(World world, Path data, long clientBytes, Limits limits) {
+    public SimulatedMachine(World world, Path data, long clientBytes, int visitsMax, Limits limits) {
+        this.visitsMax = visitsMax;
         this.world = world;
         this.data = data;
         bootId = world.bootId;
@@ -149,6 +151,11 @@ public final class SimulatedMachine implements Machine {
     @Override
     public MemoryPool memory() {
         return memory;
+    }
+
+    @Override
+    public int visitsMax() {
+        return visitsMax;
     }
 
     @Override

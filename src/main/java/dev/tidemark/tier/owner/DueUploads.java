@@ -1,0 +1,123 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.runtime.Clock;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The streams of which the tier lacks something, and which of them are due. A stream is due when much was folded since its last segment, or
+ * when something has been waiting for {@code tier.max_lag}. Uploads for age are limited, oldest first: with many slow streams the lag grows,
+ * not the bill. On the thread of {@link TierUpload}.
+ */
+final class DueUploads {
+    /** Time after a {@link #pause} without uploads for age. The next owner of a shard would have to copy those streams again. */
+    private static final long PAUSE_NS = 3_000_000_000L;
+
+    /** A stream's place in the line. */
+    record Waiting(long sinceNs, long number, StreamUpload stream) {}
+
+    private final Clock clock;
+    private final TierFigures figures;
+    private final long maxLagNs;
+    private final int uploadsPerMinute;
+    private final NavigableSet<Waiting> line;
+    private long numbers;
+    private double uploadsLeft;
+    private long countedNs;
+    private long pausesUntilNs;
+
+    DueUploads(Clock clock, Tier.Pace pace, TierFigures figures) {
+        this.clock = clock;
+        this.figures = figures;
+        maxLagNs = pace.maxLagMs() * 1_000_000;
+        uploadsPerMinute = pace.uploadsPerMinute();
+        uploadsLeft = uploadsPerMinute;
+        long startNs = clock.monotonicNs();
+        countedNs = startNs;
+        pausesUntilNs = startNs;
+        line = new TreeSet<>(
+                Comparator.comparingLong((Waiting one) -> one.sinceNs - startNs).thenComparingLong(Waiting::number));
+    }
+
+    /** Takes a change of {@link StreamUpload#behindSinceNs}. */
+    void note(StreamUpload stream) {
+        Waiting before = stream.waiting;
+        if (before != null && before.sinceNs != stream.behindSinceNs) {
+            line.remove(before);
+            stream.waiting = null;
+        }
+        if (stream.waiting == null && stream.behindSinceNs != 0) {
+            Waiting place = new Waiting(stream.behindSinceNs, numbers++, stream);
+            stream.waiting = place;
+            line.add(place);
+        }
+    }
+
+    void pause() {
+        pausesUntilNs = clock.monotonicNs() + PAUSE_NS;
+    }
+
+    /**
+     * The streams to upload now, in the order in which they began to wait. Those that have failed go last.
+     *
+     * @param visited only these can be due for another reason than their age
+     */
+    List<StreamUpload> take(Collection<StreamUpload> visited, boolean everything) {
+        long now = clock.monotonicNs();
+        uploadsLeft = Math.min(uploadsPerMinute, uploadsLeft + (now - countedNs) / 60e9 * uploadsPerMinute);
+        countedNs = now;
+        Set<StreamUpload> due = new LinkedHashSet<>();
+        if (everything) {
+            line.forEach(one -> due.add(one.stream));
+        } else {
+            visited.stream()
+                    .filter(stream -> stream.behindSinceNs != 0 && stream.isUrgent())
+                    .forEach(due::add);
+        }
+        figures.limited(!everything && now - pausesUntilNs >= 0 && !addOld(due, now));
+        List<StreamUpload> sorted = new ArrayList<>(due);
+        sorted.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
+                .thenComparingLong(stream -> stream.behindSinceNs - now));
+        return sorted;
+    }
+
+    /** Adds the streams that have waited for too long. False if the limit has left some out. */
+    private boolean addOld(Set<StreamUpload> due, long now) {
+        List<StreamUpload> failing = new ArrayList<>();
+        for (Waiting next : line) {
+            if (now - next.sinceNs < maxLagNs) {
+                break;
+            }
+            if (next.stream.failed > 0) {
+                failing.add(next.stream);
+            } else if (!add(next.stream, due)) {
+                return false;
+            }
+        }
+        failing.sort(Comparator.comparingInt(stream -> stream.failed));
+        for (StreamUpload stream : failing) {
+            if (!add(stream, due)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean add(StreamUpload stream, Set<StreamUpload> due) {
+        if (uploadsLeft >= 1 && due.add(stream)) {
+            uploadsLeft--;
+        }
+        return due.contains(stream);
+    }
+
+    void tellLag() {
+        long now = clock.monotonicNs();
+        figures.behind(line.size(), line.isEmpty() ? now : now - Math.max(0, now - line.first().sinceNs));
+    }
+}
