@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.SizedResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -42,7 +43,7 @@ final class Http {
     final Credentials credentials;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
-    private final LightGet light = new LightGet();
+    private final NodeSockets sockets = new NodeSockets();
 
     Http(URI base, Credentials credentials, @Nullable HttpClient client) {
         this(base, credentials, client == null, new AtomicReference<>(client == null ? fresh() : client));
@@ -98,8 +99,12 @@ final class Http {
         return URI.create(url.toString().replaceFirst("//[^:/]+", "//" + host));
     }
 
+    private static HttpRequest withToken(HttpRequest.Builder builder, @Nullable String token) {
+        return (token == null ? builder : builder.setHeader("Authorization", "Bearer " + token)).build();
+    }
+
     private HttpRequest addressed(HttpRequest.Builder builder, @Nullable String token) throws ConnectException {
-        HttpRequest request = (token == null ? builder : builder.setHeader("Authorization", "Bearer " + token)).build();
+        HttpRequest request = withToken(builder, token);
         if (lookedUp == null) {
             return request;
         }
@@ -166,11 +171,22 @@ final class Http {
         return response;
     }
 
-    /** The body of a GET, as {@link #call} gives it. Can't be interrupted, unless the user has supplied the JDK client. */
-    byte[] fetch(HttpRequest.Builder request, Duration within) {
-        LightGet.Answer answer;
+    Fetch newFetch() {
+        return new Fetch(sockets);
+    }
+
+    /** Sends a GET if that takes no wait. False if nothing was sent. */
+    boolean tryToBegin(Fetch fetch, HttpRequest.Builder request) {
+        return ownClient && fetch.begin(withToken(request, credentials.current()));
+    }
+
+    /** The body of a GET that may have begun, as {@link #call} gives it. */
+    byte[] finish(Fetch fetch, HttpRequest.Builder request, Duration within) {
+        SizedResponse answer;
         try {
-            answer = ownClient ? light.tryToSend(addressed(request, credentials.current()), within) : null;
+            answer = ownClient
+                    ? fetch.finish(addressed(request, credentials.current()), System.nanoTime() + within.toNanos())
+                    : null;
         } catch (IOException e) {
             throw lost(e);
         }

@@ -2,6 +2,8 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.wire.Ids;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.SizedResponse;
+import java.net.http.HttpRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +16,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,9 @@ final class TailPhases {
     /** Time beyond the server's timeout, for the answer of a node that has itself waited for a member. */
     private static final long GRACE_MS = 100;
 
+    /** Time for which the caller's thread reads the responses itself. Slower ones get a thread each. */
+    private static final long PROMPT_MS = 20;
+
     /** Ends an attempt, so that the server is asked to merge. */
     static final class GivenUp extends Exception {
         private static final long serialVersionUID = 1L;
@@ -47,7 +53,7 @@ final class TailPhases {
         final Http owner;
         final List<Integer> members;
         final Map<String, String> query;
-        final List<Future<?>> sent = new ArrayList<>(2);
+        final List<Sent> sent = new ArrayList<>(2);
         int failures;
 
         @Nullable
@@ -61,6 +67,47 @@ final class TailPhases {
 
         boolean isOpen() {
             return answered == null && failures < sent.size();
+        }
+    }
+
+    /** A question on its way to one node. */
+    private final class Sent {
+        final Question question;
+        final Http node;
+        final HttpRequest.Builder request;
+        final Fetch fetch;
+
+        @Nullable
+        Future<?> thread;
+
+        Sent(Question question, Http node) {
+            this.question = question;
+            this.node = node;
+            request = node.request(question.query, "streams", stream, "tail");
+            fetch = node.newFetch();
+        }
+
+        /** Waits for the answer on another thread. */
+        void aside(long untilNs, BlockingQueue<Reply> replies) {
+            // The phase ends first, so that silence isn't taken for a failure.
+            Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
+            String generation = layout.generation();
+            thread = Nodes.aside(() -> replies.add(reply(() -> node.finish(fetch, request, within), generation)));
+        }
+
+        Reply reply(Supplier<byte[]> body, String generation) {
+            try {
+                return new Reply(question, node, fields(body.get(), generation), null);
+            } catch (TidemarkException e) {
+                return new Reply(question, node, NO_FIELDS, e);
+            }
+        }
+
+        void end() {
+            fetch.abandon();
+            if (thread != null && (question.answered == null || question.sent.size() > 1)) {
+                thread.cancel(true);
+            }
         }
     }
 
@@ -177,7 +224,7 @@ final class TailPhases {
         long untilNs = nodes.time.nowNs() + Math.max(ns(LATE_MS), endNs - nodes.time.nowNs());
         List<Reply> answers = new ArrayList<>();
         try {
-            questions.forEach(question -> send(question, question.owner, untilNs, replies));
+            askOwners(questions, untilNs, replies);
             boolean beforeHedge = hedges;
             while (questions.stream().anyMatch(Question::isOpen)) {
                 Reply reply = replies.poll((beforeHedge ? slowNs : untilNs) - nodes.time.nowNs(), TimeUnit.NANOSECONDS);
@@ -198,10 +245,28 @@ final class TailPhases {
         } catch (InterruptedException e) {
             throw Http.interrupted(e);
         } finally {
-            for (Question question : questions) {
-                if (question.answered == null || question.sent.size() > 1) {
-                    question.sent.forEach(request -> request.cancel(true));
-                }
+            questions.forEach(question -> question.sent.forEach(Sent::end));
+        }
+    }
+
+    /** Sends all questions before it reads any answer. */
+    private void askOwners(List<Question> questions, long untilNs, BlockingQueue<Reply> replies) {
+        List<Sent> begun = new ArrayList<>();
+        for (Question question : questions) {
+            Sent sent = sent(question, question.owner);
+            if (sent.node.tryToBegin(sent.fetch, sent.request)) {
+                begun.add(sent);
+            } else {
+                sent.aside(untilNs, replies);
+            }
+        }
+        long promptNs = System.nanoTime() + ns(PROMPT_MS);
+        for (Sent sent : begun) {
+            SizedResponse response = sent.fetch.poll(promptNs);
+            if (response != null && response.status() == 200) {
+                replies.add(sent.reply(response::body, layout.generation()));
+            } else {
+                sent.aside(untilNs, replies);
             }
         }
     }
@@ -232,22 +297,14 @@ final class TailPhases {
                         .orElse(null)
                 : nodes.home;
         if (second != null && question.answered == null && question.sent.size() == 1) {
-            send(question, second, untilNs, replies);
+            sent(question, second).aside(untilNs, replies);
         }
     }
 
-    private void send(Question question, Http node, long untilNs, BlockingQueue<Reply> replies) {
-        // The phase ends first, so that silence isn't taken for a failure.
-        Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
-        String generation = layout.generation();
-        question.sent.add(Nodes.aside(() -> {
-            try {
-                byte[] body = node.fetch(node.request(question.query, "streams", stream, "tail"), within);
-                replies.add(new Reply(question, node, fields(body, generation), null));
-            } catch (TidemarkException e) {
-                replies.add(new Reply(question, node, NO_FIELDS, e));
-            }
-        }));
+    private Sent sent(Question question, Http node) {
+        Sent sent = new Sent(question, node);
+        question.sent.add(sent);
+        return sent;
     }
 
     /** Reads an answer, which must be about one generation of a stream. */
