@@ -38,6 +38,9 @@ public final class Block {
     /** Greatest length of an inflated body. Checked before anything is allocated. */
     public static final int INFLATED_BYTES_MAX = 1 << 20;
 
+    /** Inflated size from which a pack compresses well enough for the archive. The fold joins smaller ones. */
+    public static final int KEPT_BYTES_MIN = 16 << 10;
+
     public static final int HEAD_BYTES = 76;
 
     static final byte VERSION = 1;

@@ -140,6 +140,15 @@ public final class BlockWriter implements AutoCloseable {
 
     /** Makes a block of the events so far, at least one, and begins the next block. */
     public Block finish() {
+        return finish(0);
+    }
+
+    /** The same for a block in the live log. The archive won't take a small one as it is, so time counts more there than size. */
+    public Block finishPack() {
+        return finish(Block.KEPT_BYTES_MIN);
+    }
+
+    private Block finish(int quickBelowBytes) {
         if (count == 0) {
             throw new IllegalStateException("a block without events");
         }
@@ -151,7 +160,11 @@ public final class BlockWriter implements AutoCloseable {
         }
         body.add(payloads);
         int inflated = body.stream().mapToInt(ColumnWriter::length).sum();
-        byte[] bytes = Zstd.deflate(Block.HEAD_BYTES, inflated, to -> body.forEach(column -> column.copyTo(to)));
+        byte[] bytes = Zstd.deflate(
+                Block.HEAD_BYTES,
+                inflated,
+                inflated < quickBelowBytes,
+                to -> body.forEach(column -> column.copyTo(to)));
         ByteBuffer head = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         head.put(Block.VERSION).put(bytes.length - Block.HEAD_BYTES < inflated ? Block.ZSTD : Block.NONE);
         head.putChar((char) columns).putInt(0).putInt(count).putInt(inflated);

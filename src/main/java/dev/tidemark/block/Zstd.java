@@ -41,12 +41,13 @@ final class Zstd {
      * Compresses a body, unless that doesn't make it shorter.
      *
      * @param free number of bytes that stay free at the start of the result
+     * @param quickly true to leave out the coding of single bytes, which takes most of the time for a small body
      * @param body writes {@code length} bytes
      */
-    static byte[] deflate(int free, int length, Consumer<ByteBuffer> body) {
+    static byte[] deflate(int free, int length, boolean quickly, Consumer<ByteBuffer> body) {
         Engine engine = SPARE.take();
         try {
-            return engine.deflate(free, length, body);
+            return engine.deflate(free, length, quickly, body);
         } finally {
             SPARE.giveBack(engine);
         }
@@ -68,7 +69,7 @@ final class Zstd {
         private ByteBuffer packed = ByteBuffer.allocateDirect(0);
 
         /** Each of the two gives the number of bytes that it has written. */
-        abstract int compress(ByteBuffer from, ByteBuffer to);
+        abstract int compress(ByteBuffer from, ByteBuffer to, boolean quickly);
 
         abstract int decompress(ByteBuffer from, ByteBuffer to);
 
@@ -84,10 +85,10 @@ final class Zstd {
             packed.clear();
         }
 
-        final byte[] deflate(int free, int length, Consumer<ByteBuffer> body) {
+        final byte[] deflate(int free, int length, boolean quickly, Consumer<ByteBuffer> body) {
             makeRoom(length);
             body.accept(plain);
-            int stored = Math.min(length, compress(plain.flip(), packed));
+            int stored = Math.min(length, compress(plain.flip(), packed, quickly));
             byte[] bytes = new byte[free + stored];
             (stored < length ? packed : plain).get(0, bytes, free, stored);
             return bytes;
@@ -105,11 +106,12 @@ final class Zstd {
 
     static final class InC extends Engine {
         private final ZstdCompressCtx compressor = new ZstdCompressCtx().setLevel(1);
+        private final ZstdCompressCtx quick = new ZstdCompressCtx().setLevel(-1);
         private final ZstdDecompressCtx decompressor = new ZstdDecompressCtx();
 
         @Override
-        int compress(ByteBuffer from, ByteBuffer to) {
-            return compressor.compressDirectByteBuffer(to, 0, to.limit(), from, 0, from.limit());
+        int compress(ByteBuffer from, ByteBuffer to, boolean quickly) {
+            return (quickly ? quick : compressor).compressDirectByteBuffer(to, 0, to.limit(), from, 0, from.limit());
         }
 
         @Override
@@ -124,6 +126,7 @@ final class Zstd {
         @Override
         void close() {
             compressor.close();
+            quick.close();
             decompressor.close();
         }
     }
@@ -133,7 +136,7 @@ final class Zstd {
         private final ZstdDecompressor decompressor = new ZstdDecompressor();
 
         @Override
-        int compress(ByteBuffer from, ByteBuffer to) {
+        int compress(ByteBuffer from, ByteBuffer to, boolean quickly) {
             compressor.compress(from, to);
             return to.position();
         }

@@ -46,12 +46,12 @@ public record NewEntries(List<Event> events, List<Block> packs, long packedBefor
             for (Event event : events) {
                 boolean enough = writer.count() > 1 && writer.payloadBytes() >= packBytes && left > packBytes / 3;
                 if (enough || !writer.hasRoom()) {
-                    packs.add(writer.finish());
+                    packs.add(writer.finishPack());
                 }
                 writer.add(stripe, event);
                 left -= event.payload().length;
             }
-            packs.add(writer.finish());
+            packs.add(writer.finishPack());
         }
         return new NewEntries(events, packs, packedBefore);
     }

@@ -134,7 +134,7 @@ class BlockTest {
         byte[] body = "{\"origin\":\"DTW\",\"delay\":66}".repeat(3_000).getBytes(StandardCharsets.US_ASCII);
         List<Zstd.Engine> engines = List.of(new Zstd.InC(), new Zstd.InJava());
         for (Zstd.Engine writer : engines) {
-            byte[] stored = writer.deflate(7, body.length, to -> to.put(body));
+            byte[] stored = writer.deflate(7, body.length, body.length % 2 == 0, to -> to.put(body));
             assertTrue(stored.length < 1_000);
             for (Zstd.Engine reader : engines) {
                 assertArrayEquals(body, reader.inflate(stored, 7, body.length));

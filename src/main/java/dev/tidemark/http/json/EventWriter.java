@@ -40,11 +40,10 @@ public final class EventWriter {
 
     /** Writes the events with commas between them, in rising order. */
     public static void array(List<Slice> events, JsonOut json) {
-        String separator = "";
+        int start = json.length();
         for (Slice slice : events) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                object(slice.chunk(), i, json.ascii(separator));
-                separator = ",";
+                object(slice.chunk(), i, json.length() == start ? json : json.comma());
             }
         }
     }

@@ -102,6 +102,13 @@ public final class JsonOut {
     }
 
     @CanIgnoreReturnValue
+    public JsonOut comma() {
+        room(1);
+        bytes[length++] = ',';
+        return this;
+    }
+
+    @CanIgnoreReturnValue
     public JsonOut bool(boolean value) {
         return ascii(value ? "true" : "false");
     }

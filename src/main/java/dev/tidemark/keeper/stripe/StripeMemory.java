@@ -34,9 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
 
-    /** Size from which a pack compresses well enough for the archive. The fold joins smaller ones. */
-    private static final int KEPT_BYTES_MIN = 16 << 10;
-
     private final StripeContext context;
     private final KeeperStream stream;
     private final int index;
@@ -229,7 +226,7 @@ public final class StripeMemory {
         List<Event> events = acknowledged.events();
         int at = 0;
         for (Block pack : acknowledged.packs()) {
-            if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= KEPT_BYTES_MIN) {
+            if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= Block.KEPT_BYTES_MIN) {
                 int second = (int) (pack.firstOrdinal() - events.get(0).ordinal()) + 1;
                 events.subList(at, second).forEach(this::store);
                 at = second;

@@ -26,6 +26,9 @@ final class PackQueue {
     /** Size from which waiting appends go at once. A force takes little time beside the writing of so much. */
     private static final int WAITING_BYTES_MAX = 1 << 20;
 
+    /** Appends below this size go at the end of the loop's turn, as a second command. Redis then has work as soon as its force ends. */
+    private static final int SMALL_BYTES = 4 << 10;
+
     private static final int PACK_OVERHEAD_BYTES = 300;
 
     /**
@@ -107,6 +110,8 @@ final class PackQueue {
         waitingBytes += bytes;
         if (unanswered == 0 || waitingBytes >= WAITING_BYTES_MAX) {
             send();
+        } else if (waiting.size() == 1 && unanswered == 1 && bytes < SMALL_BYTES) {
+            link.context().runOnContext(later -> send());
         }
         return answer.future();
     }
