@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -16,11 +17,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
@@ -69,8 +73,28 @@ record KeyedKafka(CompareOptions options, StreamLoad load, boolean forced) {
         NewTopic topic = new NewTopic("partitions-" + partitions, partitions, (short) 1);
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + server.port()))) {
             Object unused = admin.createTopics(List.of(topic)).all().get();
+            awaitLeaders(admin, topic);
         }
         return topic.name();
+    }
+
+    /** If a partition refuses a producer's first batch and takes its second, the first is out of order for good. */
+    private static void awaitLeaders(Admin admin, NewTopic topic) throws ExecutionException, InterruptedException {
+        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
+        for (int i = 0; i < topic.numPartitions(); i++) {
+            ends.put(new TopicPartition(topic.name(), i), OffsetSpec.latest());
+        }
+        for (int triesLeft = 100; ; triesLeft--) {
+            try {
+                Object unused = admin.listOffsets(ends).all().get();
+                return;
+            } catch (ExecutionException e) {
+                if (triesLeft == 0 || !(e.getCause() instanceof RetriableException)) {
+                    throw e;
+                }
+                Thread.sleep(100);
+            }
+        }
     }
 
     private Watch.Result turn(KafkaServer server, String topic, int count, Times times)
