@@ -67,6 +67,10 @@ final class ClusterRun {
         try (RedisCluster redis =
                 RedisCluster.start(options.server(), options.fsyncs().get(0), Deployment.SERVERS)) {
             try (Deployment cluster = Deployment.cluster(options.server(), redis, NAME)) {
+                if (List.copyOf(options.jobs()).equals(List.of(Job.TAIL))) {
+                    add(TAILS, new ClusterTails(options, cluster).run().toString());
+                    return head + "\n" + SETUP + text;
+                }
                 List<Destination> streams;
                 try (Deployment singles = Deployment.singles(options.server(), redis)) {
                     ClusterAppends appends = new ClusterAppends(options, singles, cluster);

@@ -150,6 +150,7 @@ record CompareOptions(
               --builds               CPU time, rate and latency of --jar beside those of an older build, --old FILE, in turns; --rounds 3 are six pairs
               --access               CPU time of servers without access control, with tokens and with TLS, in turns
               --cluster              three nodes: CPU time beside three single servers, spread streams, forwarding and relays, in turns; --seconds is 2
+                                     with --jobs tail, only the tails of spread streams
               --filters              searches of --events 10000000 flights, latency beside them, subscribers with filters, in turns; --seconds is 3
               --groups               consumer groups and XADD through the port beside Redis and NATS, idle groups, and the load of a group
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
