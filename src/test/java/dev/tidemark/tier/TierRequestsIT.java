@@ -94,6 +94,26 @@ class TierRequestsIT {
     }
 
     @Test
+    void aChangeIsTakenAtOnceAndUploadedAfterAnOutageWithoutAnotherVisit() {
+        try (TierScene scene = new TierScene(store, dir, 1_000)) {
+            List<StreamArchive> streams = streams(scene, 2);
+            scene.foldAll();
+            scene.changed = streams.subList(0, 1);
+            store.fails = (kind, name) -> true;
+            scene.upload();
+            assertEquals(List.of(), scene.changed, "changes don't pile up before the first listing");
+
+            store.fails = (kind, name) -> name.endsWith(".seg");
+            scene.clock.advanceMs(TierScene.LAG_MS);
+            scene.upload();
+            store.fails = (kind, name) -> false;
+            scene.upload();
+            assertEquals(
+                    List.of(true, false), streams.stream().map(scene::isCopied).toList());
+        }
+    }
+
+    @Test
     void streamsThatFailHoldUpNoOthers() {
         try (TierScene scene = new TierScene(store, dir, 1_000)) {
             scene.stream("bad");

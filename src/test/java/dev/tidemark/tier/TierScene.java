@@ -28,6 +28,9 @@ final class TierScene implements AutoCloseable {
     final FakeClock clock = new FakeClock(Sample.DAY);
     final Tier tier;
 
+    /** If not null, a beat gets only these streams, once. */
+    List<StreamArchive> changed;
+
     private final Path dir;
     private final ArchiveFiles files = new ArchiveFiles();
     private final List<StreamArchive> archives = new ArrayList<>();
@@ -40,9 +43,22 @@ final class TierScene implements AutoCloseable {
                 dir,
                 1,
                 new Tier.Pace(LAG_MS, uploadsPerMinute, false),
-                () -> archives.stream()
-                        .map(archive -> new TierUpload.Source(archive.id(), StreamSettings.DEFAULT, () -> archive, 0))
-                        .toList(),
+                new TierUpload.Sources() {
+                    @Override
+                    public List<TierUpload.Source> all() {
+                        return sources(archives);
+                    }
+
+                    @Override
+                    public TierUpload.Visit next() {
+                        if (changed == null) {
+                            return TierUpload.Sources.super.next();
+                        }
+                        List<TierUpload.Source> some = sources(changed);
+                        changed = List.of();
+                        return new TierUpload.Visit(some, List.of(), false);
+                    }
+                },
                 moved -> {},
                 clock);
     }
@@ -54,6 +70,12 @@ final class TierScene implements AutoCloseable {
         StreamArchive archive = files.open(dir.resolve("archive"), Disk.REAL, record);
         archives.add(archive);
         return archive;
+    }
+
+    private static List<TierUpload.Source> sources(List<StreamArchive> some) {
+        return some.stream()
+                .map(archive -> new TierUpload.Source(archive.id(), StreamSettings.DEFAULT, () -> archive, 0))
+                .toList();
     }
 
     void delete(StreamArchive archive) {

@@ -91,6 +91,8 @@ public class WithTier extends OnDisk {
             if (forgetIfCopied(stream) && stream.snapshot(0).isOpen()) {
                 uploaded(stream);
             }
+        } else if (stream.isDeleted()) {
+            var unused = forgetIfCopied(stream);
         }
     }
 

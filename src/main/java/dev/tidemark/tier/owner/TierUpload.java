@@ -279,11 +279,12 @@ public final class TierUpload {
         figures.asks(true);
         try {
             failures.clear();
-            objects.load();
+            // The visit comes first, so that the changes don't pile up while the tier can't be listed.
             Visit visit = next.get();
             boolean first = streams.isEmpty() && !visit.present.isEmpty();
             noteGone(visit);
             visit.present.forEach(this::add);
+            objects.load();
             List<StreamUpload> some = due.take(lookAt(List.copyOf(again)), everything);
             again.addAll(some);
             due.tellLag();
