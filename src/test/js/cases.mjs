@@ -62,6 +62,9 @@ export async function manyStreamsGetTheirEventsOnceAndInOrder({ appendMany, tail
   const partly = await failureOf(appendMany([{ stream: a, data: 'last' }, { stream: b, data: 1 }], direct));
   same([partly.problem, partly.stored, partly.appended.map(result => result.stream)], ['urn:tidemark:problem:finished', 'unknown', [a]]);
   same(partly.failed.map(part => [part.stream, part.stored]), [[b, 'no']]);
+  same(partly.message.endsWith('; the others have their events'), true);
+  const refused = await failureOf(appendMany([{ stream: a, data: 1 }, { stream, data: 2 }, { stream: a }], direct));
+  same(refused.message.includes(`the event at index 1 for '${a}'`), true);
   const lost = await failureOf(appendMany([{ stream, data: 1 }], { ...mute, deadlineMs: 0 }));
   same([lost.failed[0].stored, lost.message.endsWith(`'${stream}' (stored: unknown)`)], ['unknown', true]);
   for (const bad of [[], [{ data: 1 }], [null], 'text', { [a]: [1] }, [{ stream: a }]]) same((await failureOf(appendMany(bad, direct))).stored, 'no');

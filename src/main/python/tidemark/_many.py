@@ -65,8 +65,20 @@ class Parts:
         """Takes the failure of a whole request."""
         if error.status == 404:
             error.args = (f"{error}; {NO_ROUTE}",)
+        if event := self._event_at(error.problem.get("line")):
+            error.args = (f"{error}; that line is {event}",)
         for stream in list(self.open):
             self._fail(stream, error)
+
+    def _event_at(self, line: object) -> str | None:
+        """Names the value behind a line of the request, because the caller has written no lines."""
+        index = line - 1 if isinstance(line, int) else -1
+        for stream, lines in self.open.items():
+            count = lines.count(b"\n") + 1
+            if 0 <= index < count:
+                return f"the event at index {index} for {stream!r}"
+            index -= count
+        return None
 
     def _fail(self, stream: str, error: TidemarkError) -> None:
         self._failed[stream] = error
@@ -83,9 +95,10 @@ class Parts:
             return appended
         names = [f"{stream!r} (stored: {error.stored})" for stream, error in failed.items()]
         shown = ", ".join(names[:FAILED_SHOWN_MAX]) + (", ..." if len(names) > FAILED_SHOWN_MAX else "")
+        others = "; the others have their events" if appended else ""
         first = self._failed[next(iter(failed))]
         error = type(first)(
-            f"{first}; {len(failed)} of {len(self.streams)} streams failed: {shown}",
+            f"{first}; {len(failed)} of {len(self.streams)} streams failed: {shown}{others}",
             first.problem,
             stored="unknown" if appended or self._in_doubt else "no",
         )

@@ -47,10 +47,17 @@ def test_each_stream_gets_its_values_and_a_finished_one_fails_alone(client, stre
     assert {name: result.count for name, result in results.items()} == {stream: 3, other: 1}
     assert api()["settings"]["expire_after"] == "1h"
     client.finish(stream)
-    with pytest.raises(tidemark.StreamFinished, match=f"1 of 2 streams failed: '{stream}' .stored: no.") as raised:
+    with pytest.raises(tidemark.StreamFinished, match=f"1 of 2 streams failed: '{stream}' .stored: no.; the others") as raised:
         client.append_many({other: [2], stream: [2]})
     assert (raised.value.stored, list(raised.value.appended)) == ("unknown", [other])
     assert (payloads(client, stream), payloads(client, other)) == ([1, b"\xff", None], ["\n", 2])
+
+
+def test_a_refused_value_is_named_and_nothing_is_stored(client, stream):
+    client.append_many({stream: [0]})
+    with pytest.raises(tidemark.TidemarkError, match=f"the event at index 1 for '{stream}-b'"):
+        client.append_many({stream: [1, 2], f"{stream}-b": [3, "x" * (1 << 20)]})
+    assert payloads(client, stream) == [0]
 
 
 def test_calls_keep_their_order_whenever_they_are_awaited(url, client, stream):

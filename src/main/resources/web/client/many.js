@@ -105,6 +105,8 @@ async function tryParts(parts, post) {
   if (!hasOutcomes && response.status === 404) {
     response.message += "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the option 'url'";
   }
+  const refused = response.line && parts.flatMap(({ stream, lines }) => lines.map((_, at) => `at index ${at} for '${stream}'`))[response.line - 1];
+  if (refused) response.message += `; that line is the event ${refused}`;
   parts.forEach((part, at) => {
     const outcome = hasOutcomes ? response.streams[at] : { problem: response };
     if (!outcome.problem) {
@@ -139,7 +141,8 @@ function settleParts(parts, call) {
   if (failed.length === 0) return call.settle(/** @type {any} */ (appended));
   const names = failed.slice(0, FAILED_SHOWN_MAX).map(({ stream, stored }) => `'${stream}' (stored: ${stored})`);
   if (failed.length > FAILED_SHOWN_MAX) names.push('…');
-  const message = `${failed[0].message}; ${failed.length} of ${parts.length} streams failed: ${names.join(', ')}`;
+  const others = appended.length > 0 ? '; the others have their events' : '';
+  const message = `${failed[0].message}; ${failed.length} of ${parts.length} streams failed: ${names.join(', ')}${others}`;
   const stored = appended.length === 0 && failed.every(part => part.stored === 'no') ? 'no' : 'unknown';
   const error = Object.assign(new Error(message, { cause: failed[0].cause }), failed[0], { message, stored, failed, appended });
   delete error.stream;

@@ -21,6 +21,7 @@ final class ManyParts {
     private static final class Part {
         final String stream;
         final byte[] lines;
+        final int count;
 
         @Nullable
         Appended appended;
@@ -32,6 +33,7 @@ final class ManyParts {
 
         Part(String stream, List<NewEvent> events) {
             this.stream = stream;
+            count = events.size();
             byte[] head = ("{\"stream\":" + JsonText.quote(stream) + ",").getBytes(StandardCharsets.UTF_8);
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             for (NewEvent event : events) {
@@ -96,10 +98,23 @@ final class ManyParts {
                     ? e.with(
                             Stored.NO,
                             "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the URL")
-                    : e;
+                    : withEvent(e, open);
             open.forEach(part -> part.failed(all));
             throw all;
         }
+    }
+
+    /** Names the event behind the line that the server has refused, because the caller has written no lines. */
+    private static TidemarkException withEvent(TidemarkException e, List<Part> sent) {
+        String line = String.valueOf(e.field("line"));
+        int index = line.matches("\\d{1,9}") ? Integer.parseInt(line) - 1 : -1;
+        for (Part part : sent) {
+            if (index >= 0 && index < part.count) {
+                return e.with(Stored.NO, "; that line is the event at index " + index + " for '" + part.stream + "'");
+            }
+            index -= part.count;
+        }
+        return e;
     }
 
     private ManyParts note(List<Part> sent, List<byte[]> outcomes) {

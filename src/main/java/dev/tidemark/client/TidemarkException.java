@@ -155,7 +155,8 @@ public final class TidemarkException extends RuntimeException {
         boolean nothing = appended.isEmpty() && failed.values().stream().allMatch(part -> part.stored == Stored.NO);
         TidemarkException all = with(
                 nothing ? Stored.NO : Stored.UNKNOWN,
-                "; " + failed.size() + " of " + (failed.size() + appended.size()) + " streams failed: " + names);
+                "; " + failed.size() + " of " + (failed.size() + appended.size()) + " streams failed: " + names
+                        + (appended.isEmpty() ? "" : "; the others have their events"));
         all.failedStreams = failed;
         all.appendedStreams = appended;
         return all;

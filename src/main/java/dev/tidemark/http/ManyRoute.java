@@ -148,7 +148,8 @@ final class ManyRoute {
                         cause.kind().retryable() ? cause.kind() : Problem.Kind.CONFLICT,
                         "appends failed for " + failed.size() + " of " + parts
                                 + " streams; 'streams' has each outcome. Stream '" + shown.stream() + "': "
-                                + cause.detail())
+                                + cause.detail()
+                                + (failed.size() < parts ? ". The other streams have their events" : ""))
                 .with("stored", (storedNothing ? Problem.Stored.NO : Problem.Stored.UNKNOWN).text());
         Object retryAfter = cause.fields().get("retry_after");
         return retryAfter == null ? summary : summary.with("retry_after", retryAfter);

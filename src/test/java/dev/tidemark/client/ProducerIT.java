@@ -321,7 +321,9 @@ class ProducerIT {
                 assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b", "c", "d")));
         assertEquals(Map.of("b", TidemarkException.Stored.NO, "c", TidemarkException.Stored.UNKNOWN), stored(e));
         assertEquals(List.of("a", "d"), List.copyOf(e.appendedStreams().keySet()));
-        assertEquals("409 because; 2 of 4 streams failed: 'b' (stored: no), 'c' (stored: unknown)", e.getMessage());
+        assertEquals(
+                "409 because; 2 of 4 streams failed: 'b' (stored: no), 'c' (stored: unknown); the others have their events",
+                e.getMessage());
 
         assertEquals("EVT2", client.appendMany(oneEventFor("e")).get("e").last());
         assertEquals(
@@ -330,6 +332,15 @@ class ProducerIT {
                         .map(request -> request.producer().split(" ", 2)[1] + " "
                                 + request.body().replaceAll("\\{\"stream\":\"(.)\",\"data\":1}\n", "$1"))
                         .toList());
+    }
+
+    @Test
+    void aRefusedLineOfARequestForManyStreamsIsNamedAsAnEvent() {
+        TidemarkClient client = TidemarkClient.builder(server.url()).build(time);
+        answers(problem(400, "\"retryable\":false,\"line\":2"));
+        TidemarkException e =
+                assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a", "b", "c")));
+        assertTrue(e.getMessage().contains("the event at index 0 for 'b'"), e::getMessage);
     }
 
     @Test

@@ -85,6 +85,7 @@ class ManyAppendsIT {
         List<JsonObject> parts = parts(409, answer);
         assertEquals("urn:tidemark:problem:conflict", answer.json().getString("type"));
         assertEquals("unknown", answer.json().getString("stored"));
+        assertTrue(answer.json().getString("detail").endsWith("The other streams have their events"));
         JsonObject problem = parts.get(42).getJsonObject("problem");
         assertEquals("urn:tidemark:problem:finished no", problem.getString("type") + " " + problem.getString("stored"));
         IntStream.range(0, 100)
