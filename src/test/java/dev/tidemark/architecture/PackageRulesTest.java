@@ -286,7 +286,7 @@ class PackageRulesTest {
             .resideInAPackage("dev.tidemark.client..")
             .should()
             .dependOnClassesThat()
-            .resideOutsideOfPackages("dev.tidemark.client..", "java..", "org.jspecify.annotations..");
+            .resideOutsideOfPackages("dev.tidemark.client..", "java..", "javax.net..", "org.jspecify.annotations..");
 
     @ArchTest
     static final ArchRule THE_SERVER_DOES_NOT_USE_THE_CLIENT = noClasses()
