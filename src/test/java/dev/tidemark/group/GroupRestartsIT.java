@@ -66,8 +66,10 @@ class GroupRestartsIT {
             Api api = server.api();
             api.append("s", List.of("4", "5"));
             api.fold("s");
+            // A read that the pruning overtakes has a gap, which isn't a payload.
             Awaitility.await()
                     .atMost(Duration.ofSeconds(90))
+                    .ignoreException(IllegalStateException.class)
                     .until(() -> api.payloads("/v1/streams/s/events").equals(List.of("4", "5")));
             GroupAt dead = new GroupAt(api, "s", "dead");
             dead.post("retry", new JsonObject());
