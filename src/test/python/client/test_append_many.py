@@ -47,7 +47,9 @@ def test_each_stream_gets_its_values_and_a_finished_one_fails_alone(client, stre
     assert {name: result.count for name, result in results.items()} == {stream: 3, other: 1}
     assert api()["settings"]["expire_after"] == "1h"
     client.finish(stream)
-    with pytest.raises(tidemark.StreamFinished, match=f"1 of 2 streams failed: '{stream}' .stored: no.; the others") as raised:
+    with pytest.raises(
+        tidemark.StreamFinished, match=f"1 of 2 streams failed: '{stream}' .stored: no.; the others"
+    ) as raised:
         client.append_many({other: [2], stream: [2]})
     assert (raised.value.stored, list(raised.value.appended)) == ("unknown", [other])
     assert (payloads(client, stream), payloads(client, other)) == ([1, b"\xff", None], ["\n", 2])
