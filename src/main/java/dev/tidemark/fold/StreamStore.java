@@ -114,12 +114,15 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
                 .compose(left -> folders.rename(from, history, next));
     }
 
-    /** The entry of a stream that has moved goes first. Otherwise it would bring the stream back. */
+    /** A folder's tombstone is final, so the deletion stands also if the queue can't take one. */
     @Override
     public Future<Void> bury(StreamRecord record) {
         StreamId id = record.id();
         return change(
-                id, () -> queue.bury(id), () -> written(id, queue.remove(id)).compose(left -> folders.bury(record)));
+                id,
+                () -> queue.bury(id),
+                () -> folders.bury(record)
+                        .compose(buried -> written(id, queue.buryWithFolder(id)).otherwiseEmpty()));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
@@ -148,6 +149,68 @@ class ScriptedFaultsTest {
                 Future<Boolean> whole = new Readers(world, site).read(stream, Position.ZERO, false, View.LIVE, false);
                 assertTrue(site.owner.await("the read", whole) && whole.result());
                 assertTrue(Collections.disjoint(world.bucket.keySet(), late.keySet()), "the late segment is deleted");
+                return this;
+            } finally {
+                site.close();
+            }
+        });
+    }
+
+    /** The tier has the record of a stream's new folder, but only the shared queue has its events. */
+    @Test
+    void aDeletionThatIsCutShortAfterAMoveLeavesNoHalfStream() throws Exception {
+        Map<String, String> settings = Map.of(
+                "tier.url",
+                "file:///simulated",
+                "cluster.shards",
+                "1",
+                "archive.young_bytes",
+                "1KiB",
+                "fold_max_lag",
+                "1s");
+        Plan plan = new Plan(
+                Plan.Kind.CLUSTER,
+                Plan.Loss.EVERYTHING,
+                true,
+                true,
+                false,
+                false,
+                false,
+                settings,
+                List.of(StreamKind.QUIET));
+        Site site = new Site(world, plan, work);
+        Model model = new Model(world, plan, site);
+        Writers writers = new Writers(world, site, model);
+        world.time.host(() -> {
+            try {
+                site.start();
+                assertTrue(site.owner.await("the creation", writers.create(StreamKind.QUIET)));
+                History stream = model.look(StreamKind.QUIET);
+                assertTrue(site.owner.await("an append", writers.append(stream)));
+                assertTrue(site.owner.await("a fold", writers.fold(stream)));
+                assertTrue(site.owner.await("a flood", writers.flood(stream)));
+                site.run(5_000);
+                Map<String, byte[]> folder = new TreeMap<>(world.bucket.subMap("s/quiet/", "s/quiet0"));
+                assertEquals(
+                        List.of(true),
+                        folder.keySet().stream()
+                                .map(name -> name.endsWith(".json"))
+                                .toList());
+
+                var unused = writers.delete(stream);
+                world.runUntil("put s/!1fshared", 5_000);
+                site.kill(false);
+                // The folder's tombstone was still on its way.
+                world.bucket.subMap("s/quiet/", "s/quiet0").clear();
+                world.bucket.subMap("deleted/", "deleted0").clear();
+                world.bucket.putAll(folder);
+                model.lose(false);
+                startWithEmptyRedis(site);
+                assertNull(site.owner.shard().streams().find(stream.kind.stream));
+                site.run(30_000);
+                assertEquals(
+                        List.of(),
+                        List.copyOf(world.bucket.subMap("s/quiet/", "s/quiet0").keySet()));
                 return this;
             } finally {
                 site.close();

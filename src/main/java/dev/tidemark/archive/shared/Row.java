@@ -32,6 +32,9 @@ final class Row {
 
     /** Null until the stream has moved. */
     volatile @Nullable ArchiveAppender folder;
+    /** True if the stream was deleted with a folder. Its entry then goes with the folder's tombstone. */
+    volatile boolean endedInFolder;
+
     /** Guarded by {@link Rows}. */
     long dueMs = Long.MAX_VALUE;
 
@@ -88,6 +91,6 @@ final class Row {
 
     /** True if the stream's events are in the shared queue and nowhere else. */
     boolean isYoung() {
-        return kind == Head.Kind.STREAM && folder == null;
+        return kind == Head.Kind.STREAM && folder == null && !endedInFolder;
     }
 }

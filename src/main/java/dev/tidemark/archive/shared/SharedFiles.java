@@ -141,6 +141,7 @@ public final class SharedFiles implements SharedQueue.Folders {
                 (counts.deleted() ? unfinished : streams).add(counts);
             }
         }
+        unfinished.forEach(folder -> queue.meetDeleted(folder.id()));
         unfinished.addAll(queue.tombstones());
         return new StreamRecords.Listing(streams, unfinished, found.absent(), found.bad());
     }

@@ -204,10 +204,10 @@ public final class SharedQueue implements YoungStreams {
         return row != null && row.isYoung();
     }
 
-    /** True if the queue has the tombstone of a stream. */
+    /** True if the queue has the tombstone of a stream without a folder. */
     public boolean hasTombstone(StreamId stream) {
         Row row = row(stream);
-        return row != null && row.kind == Head.Kind.TOMBSTONE;
+        return row != null && row.kind == Head.Kind.TOMBSTONE && !row.endedInFolder;
     }
 
     @Override
@@ -270,7 +270,10 @@ public final class SharedQueue implements YoungStreams {
 
     /** The deleted streams whose removal isn't finished. */
     public List<StreamRecord> tombstones() {
-        return rows.tombstones().stream().map(row -> rows.record(row.head())).toList();
+        return rows.tombstones().stream()
+                .filter(row -> !row.endedInFolder)
+                .map(row -> rows.record(row.head()))
+                .toList();
     }
 
     /** The archive of a young stream; null if the queue has no such stream. Cheap. */
@@ -361,6 +364,39 @@ public final class SharedQueue implements YoungStreams {
         return change(stream, head -> head == null ? null : head.tombstone());
     }
 
+    /**
+     * Follows the tombstone of a folder, if the stream still has an entry. The tier may have the folder only in part, so a copy of the queue
+     * must tell of the deletion until the tier is rid of the folder: see {@link #removeWithFolder}.
+     */
+    public CompletableFuture<Void> buryWithFolder(StreamId stream) {
+        Row row = row(stream);
+        if (row == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        row.endedInFolder = true;
+        return bury(stream);
+    }
+
+    /** Removes the entry of a deleted stream, if there is one, before its folder's tombstone goes. Blocks. */
+    public void removeWithFolder(StreamId stream) {
+        if (row(stream) != null) {
+            writer().now(new Change(
+                    stream.name().value(),
+                    stream.generation().number(),
+                    head -> head == null ? null : head.gone(wallMs()),
+                    null));
+        }
+    }
+
+    /** Takes the tombstone of a folder that the start found. A kill may have kept that from the queue. */
+    void meetDeleted(StreamId folder) {
+        Row row = row(folder);
+        if (row != null) {
+            row.endedInFolder = true;
+            rows.apply(row.entry, row.head().tombstone());
+        }
+    }
+
     /** Takes a stream or its tombstone out of the queue. No error if there is neither. */
     public CompletableFuture<Void> remove(StreamId stream) {
         return row(stream) == null
@@ -436,6 +472,9 @@ public final class SharedQueue implements YoungStreams {
      * @return the record that counts for the folder now, a tombstone if a newer stream has the name; null if there is no folder any more
      */
     public @Nullable StreamRecord meet(StreamRecord folder, Supplier<ArchiveAppender> archive) {
+        if (hasTombstone(folder.id())) {
+            return folder.tombstone();
+        }
         Row row = rows.find(folder.id().name().value());
         if (row == null) {
             return folder;

@@ -138,6 +138,7 @@ public class OnDisk implements Storage {
 
     /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
     void settleTombstone(StreamId stream, int stripes) {
+        young.queue().removeWithFolder(stream);
         ground.found().records().remove(stream);
     }
 

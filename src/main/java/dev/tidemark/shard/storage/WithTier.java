@@ -242,7 +242,11 @@ public class WithTier extends OnDisk {
 
         @Override
         public Future<Void> forget(StreamId stream, int stripes) {
-            return ground.liveLog().delete(stream, stripes).compose(gone -> dropTombstone(stream));
+            return ground.liveLog()
+                    .delete(stream, stripes)
+                    .compose(gone -> Future.fromCompletionStage(
+                            young.queue().remove(stream), ground.vertx().getOrCreateContext()))
+                    .compose(removed -> dropTombstone(stream));
         }
 
         @Override
