@@ -17,7 +17,18 @@ public final class StreamFeeds {
     private final Clock clock;
     private final ReadPace pace;
 
-    private record Key(EventLoop loop, StreamId stream) {}
+    private record Key(EventLoop loop, StreamId stream) {
+        /** A loop's hash differs from run to run, and would decide the order of {@link #stop} in a simulation. */
+        @Override
+        public int hashCode() {
+            return stream.hashCode();
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key key && loop.equals(key.loop) && stream.equals(key.stream);
+        }
+    }
 
     public StreamFeeds(Clock clock, ReadPace pace) {
         this.clock = clock;
