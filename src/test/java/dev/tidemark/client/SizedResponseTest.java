@@ -70,7 +70,7 @@ class SizedResponseTest {
             assertArrayEquals(body, response.body(), "seed " + seed);
             assertEquals(status, response.status(), "seed " + seed);
             assertEquals(!closes, response.keepsAlive(), "seed " + seed);
-            byte[] cut = Arrays.copyOf(wire, random.nextInt(wire.length));
+            byte[] cut = Arrays.copyOf(wire, random.nextBoolean() ? wire.length - 1 : random.nextInt(wire.length));
             assertThrows(IOException.class, () -> read(cut, random), "seed " + seed);
         }
     }
