@@ -142,10 +142,11 @@ archive:
   # Events are archived in compressed blocks. Versions that don't know blocks refuse such data: with false, you can
   # still go back to one after an upgrade. Blocks that exist are read in any case.
   blocks: true
-  # For very many small streams: new streams share one queue and one fsync, and get a folder only when their
-  # archive is larger than this. Such a stream costs next to nothing while it is idle. 64KiB suits most uses. Versions that don't know
-  # the shared queue refuse the data from then on. none, or 1KiB to 256KiB; none with blocks: false.
-  young_bytes: none
+  # For many streams: small folds share one queue and one fsync, and a stream's events go to its folder when they exceed this size.
+  # A stream costs next to nothing while it is idle. Versions that don't know the shared queue refuse the data once it is used.
+  # auto (64KiB from 1000 streams on), none, 1KiB to 256KiB, or default: auto for new data, none for data of an earlier release.
+  # Always none with blocks: false.
+  young_bytes: default
 
 memory:
   # Memory for the newest events of all streams: a share of the JVM's maximum heap (1% to 75%), or a size

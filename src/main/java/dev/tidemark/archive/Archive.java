@@ -20,7 +20,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The archives of all streams, in {@code <data>/archive}. Those used last are open, as far as {@link OpenArchives} allows; the others open again
@@ -240,6 +242,27 @@ public final class Archive implements AutoCloseable {
     /** The archive of a stream. Cheap; the same object for the same incarnation until that is deleted. */
     public StreamArchive stream(StreamRecord record) {
         return streams.computeIfAbsent(record.id(), id -> new StreamArchive(this, record, folderOf(root, id)));
+    }
+
+    /** The same if it is in memory; else null. */
+    public @Nullable StreamArchive find(StreamId id) {
+        return streams.get(id);
+    }
+
+    /** Frees the memory of archives whose files are closed, and whose streams don't need them. A later use gets another object. */
+    public void forgetClosed(Predicate<StreamId> isIdle) {
+        for (StreamId id : streams.keySet()) {
+            streams.computeIfPresent(id, (same, stream) -> {
+                if (open.has(stream) || !isIdle.test(id)) {
+                    return stream;
+                }
+                stream.close();
+                stream.delete();
+                return null;
+            });
+        }
+        looks.keySet().removeIf(isIdle);
+        bytesSeen.keySet().removeIf(isIdle);
     }
 
     public static Path folderOf(Path root, StreamId id) {

@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
@@ -7,6 +8,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes one stream's archive. Only the fold/trim cycle has one, and calls it from one thread at a time. Every call blocks. After any
@@ -29,6 +31,27 @@ public interface ArchiveAppender extends ArchiveReader {
      * @throws ArchiveException if the folder isn't there or isn't this stream's: nothing may be folded or trimmed
      */
     Position prove();
+
+    /** The same before a fold. May do less if the force has a proof of its own. */
+    default Position proveBeforeFold() {
+        return prove();
+    }
+
+    /** The totals up to {@link #readableThrough}, as a copy. Call {@link #open} first. */
+    default ArchiveTotals totals() {
+        ArchiveCount count = count();
+        return ArchiveTotals.of(count.watermark(), count.stripes());
+    }
+
+    /** Totals that the archive has at least, as far as that is known without an opening. */
+    default ArchiveTotals knownTotals() {
+        return totals();
+    }
+
+    /** Number of slices after which a checkpoint of producers pays, because each slice costs a read; 0 if only events count. */
+    default int checkpointSlices() {
+        return 0;
+    }
 
     /**
      * The highest ordinal of a stripe that was proven before files were taken away; 0 if none were. No ordinal up to this one may be given
@@ -101,6 +124,22 @@ public interface ArchiveAppender extends ArchiveReader {
 
     /** Forces every file touched since the last force, and the directory if a file is new. Then reads the last excerpt back. */
     void force();
+
+    /**
+     * A force that other streams may share.
+     *
+     * @param done completes on any thread
+     * @param hurry lets the force begin now; any thread
+     */
+    record Force(CompletableFuture<Void> done, Runnable hurry) {
+        public static final Force DONE = new Force(CompletableFuture.completedFuture(null), () -> {});
+    }
+
+    /** Like {@link #force}, but may end later. Until then nothing may be written, pruned or proven. */
+    default Force forceSoon() {
+        force();
+        return Force.DONE;
+    }
 
     /** Makes {@code watermark} the one that readers see. Everything appended up to there must be forced. */
     void publish(Position watermark);

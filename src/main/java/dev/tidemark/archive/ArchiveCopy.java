@@ -56,6 +56,16 @@ public final class ArchiveCopy {
 
         /** Reads from the excerpts, or gives {@code nothing} if there are none. */
         <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read);
+
+        /** The same for an archive in several places: reads from the one that has the next event above a position. */
+        default <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
+            return read(nothing, read);
+        }
+
+        /** The requests that are remembered at the end of a part, by stripe. */
+        default Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
+            return read(TreeMap::new, lease -> ProducerScan.between(lease, bounds));
+        }
     }
 
     private final Source archive;
@@ -89,7 +99,7 @@ public final class ArchiveCopy {
      * @throws ArchiveException if the archive can't be read
      */
     public Part next(int bytes) {
-        Taken taken = archive.read(() -> new Taken(bytes), lease -> take(lease, bytes));
+        Taken taken = archive.readAfter(last, () -> new Taken(bytes), lease -> take(lease, bytes));
         if (taken.wholeCount > 0) {
             totals = taken.totals;
             last = taken.last;
@@ -174,9 +184,7 @@ public final class ArchiveCopy {
         ArchiveTotals end = totals;
         Taken taken = new Taken(0);
         if (end != null && !end.producers.through().equals(Position.ZERO)) {
-            ProducerBounds bounds = end.producers;
-            Map<Integer, List<StoredRequest>> requests =
-                    archive.read(TreeMap::new, lease -> ProducerScan.between(lease, bounds));
+            Map<Integer, List<StoredRequest>> requests = archive.producers(end.producers);
             requests.replaceAll((stripe, all) -> StoredRequest.withoutOutdated(all));
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
                 codec.producers(part, last);

@@ -95,6 +95,18 @@ public final class ArchiveRebuild implements AutoCloseable {
         events = builder();
     }
 
+    /** Goes on at the end of an archive of one stripe, whose ordinals have no holes. */
+    public static ArchiveRebuild continuing(Archive archives, StreamRecord record) {
+        ArchiveRebuild rest = new ArchiveRebuild(archives, record, Position.ZERO, foldMs -> {});
+        ArchiveCount end = rest.archive.end();
+        rest.begun = true;
+        rest.last = end.watermark();
+        rest.compared = end.watermark();
+        rest.of(0).total = end.of(0).total();
+        rest.of(0).ordinals = OrdinalSet.through(end.lastOrdinal(0));
+        return rest;
+    }
+
     /** True if an archive may begin with a part of a copy, because that has the totals before it. */
     public static boolean mayBeginWith(byte[] excerpts) {
         return CopiedPages.start(excerpts) != null;

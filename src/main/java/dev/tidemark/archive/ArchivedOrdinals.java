@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,15 @@ public record ArchivedOrdinals(
 
     public ArchivedOrdinals {
         ranges = List.copyOf(ranges);
+    }
+
+    /** These ordinals, and those of the part that follows. */
+    public ArchivedOrdinals then(ArchivedOrdinals next) {
+        return new ArchivedOrdinals(
+                Stream.concat(ranges.stream(), next.ranges.stream()).toList(),
+                Math.max(last, next.last),
+                next.last > last ? next.lastEntry : lastEntry,
+                next.untold);
     }
 
     /** Reads the ordinals above a position, by stripe. */

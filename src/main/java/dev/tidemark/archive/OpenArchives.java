@@ -78,6 +78,12 @@ public final class OpenArchives {
         return unused;
     }
 
+    boolean has(StreamArchive stream) {
+        synchronized (open) {
+            return open.containsKey(stream);
+        }
+    }
+
     void closed(StreamArchive stream) {
         synchronized (open) {
             open.remove(stream);

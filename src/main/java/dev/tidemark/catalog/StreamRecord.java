@@ -234,7 +234,7 @@ public record StreamRecord(
     /** The oldest {@link StoredFormat} whose servers understand this record. */
     public int storedFormat() {
         if (id.name().isShared()) {
-            return StoredFormat.SHARED_QUEUE;
+            return Math.max(StoredFormat.SHARED_QUEUE, eventsFormat);
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);

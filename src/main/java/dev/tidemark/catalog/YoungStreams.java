@@ -7,7 +7,7 @@ import dev.tidemark.event.id.StreamName;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/** The streams that have no folder, and so need no objects while nobody uses them. Any thread; nothing blocks. */
+/** The streams whose ends are in the shared queue, and which so need no objects while nobody uses them. Any thread; nothing blocks. */
 public interface YoungStreams {
     /**
      * A young stream as it is stored.
@@ -17,27 +17,29 @@ public interface YoungStreams {
      * @param isDoubted true if later events may be lost
      * @param bytes size of its archive
      * @param oldestEndsMs end of the roll file that retention would remove first; {@link Long#MAX_VALUE} if there would be only one file
+     * @param oldestOnDiskEndsMs the same for the file that would leave the disk first, and stay in the tier
      */
     record Young(
             StreamRecord record,
             Position last,
             @Nullable Finish finish,
             boolean isDoubted,
-            int bytes,
-            long oldestEndsMs) {}
+            long bytes,
+            long oldestEndsMs,
+            long oldestOnDiskEndsMs) {}
 
-    /** Null if the name has no stream, or one with a folder. */
+    /** Null if the name has no stream, or a direct one. */
     @Nullable
     Young find(StreamName name);
 
-    /** True unless the stream is deleted or has a folder. */
+    /** True unless the stream is deleted or direct. */
     boolean has(StreamId stream);
 
-    /** Number of young streams. Exact while none of them changes. */
+    /** Number of young streams, with journals. Exact while none of them changes. */
     int count();
 
     /**
-     * The names from this one on, in their order. Some may belong to streams that have just got a folder.
+     * The names from this one on, in their order. Some may belong to streams that have just become direct.
      *
      * @throws dev.tidemark.event.id.Problem in the first seconds after a start with very many streams
      */

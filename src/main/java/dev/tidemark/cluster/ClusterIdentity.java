@@ -1,6 +1,7 @@
 package dev.tidemark.cluster;
 
 import dev.tidemark.cluster.init.InitNote;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.TierContents;
@@ -25,6 +26,9 @@ public final class ClusterIdentity {
 
     private final ObjectStore store;
     private final Map<String, Claim> claims = new HashMap<>();
+    /** True if a claim tells that the cluster began with a release that knows format 8. */
+    private boolean beganNew;
+
     private final Claim node;
 
     /** True if the tier is the copy of a single server's, and still says so. */
@@ -95,6 +99,7 @@ public final class ClusterIdentity {
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
+                beganNew |= json.getInteger("began_with", 0) >= StoredFormat.PIECES;
                 claims.put(
                         object.name(),
                         new Claim(
@@ -119,11 +124,19 @@ public final class ClusterIdentity {
         }
     }
 
+    /** True if no earlier release has written the cluster's data. */
+    public boolean isNew() {
+        return beganNew || (claims.isEmpty() && !hasNote);
+    }
+
     /** Stores the node's claim unless it is there, and returns the id for Redis. A new Redis ends the claims of the old one. */
     public String store(Path data) throws IOException {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
         if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {
             JsonObject json = JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis);
+            if (isNew()) {
+                json.put("began_with", StoredFormat.PIECES);
+            }
             store.putText(FOLDER + UUID.randomUUID() + ".json", json + "\n", data.resolve("cluster.part"));
         }
         if (id.isEmpty()) {

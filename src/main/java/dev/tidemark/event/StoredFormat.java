@@ -28,11 +28,14 @@ public final class StoredFormat {
     /** The format that brought groups with {@code order_key}, or with {@code has_text} in their filter. */
     public static final int ORDER_KEYS = 7;
 
+    /** The format that brought pieces in the shared queue, and rows for streams with a folder and for journals. */
+    public static final int PIECES = 8;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return ORDER_KEYS;
+        return PIECES;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -39,7 +39,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private final FoldWorkers fold;
     private final BiConsumer<StreamRecord, Runnable> creating;
     private final ObjIntConsumer<StreamId> removed;
-    /** The streams that have a folder, deleted ones too until that is removed. */
+    /** The streams that have a folder, deleted ones too until that is removed. Those with a row in the shared queue may be missing. */
     private final Map<StreamId, CatalogEntry> known = new ConcurrentHashMap<>();
 
     /**
@@ -85,14 +85,17 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     }
 
     /**
-     * Looks for missing files of a stream's archive. True if the newest ones were lost while the server runs. False also if the stream is
-     * gone. Blocks.
+     * Looks for missing files of a stream's archive. True if the newest ones were lost while the server runs. Blocks.
      *
      * @see Archive#look
      */
-    public boolean look(StreamId stream) {
-        CatalogEntry entry = known.get(stream);
-        return entry != null && archive.look(entry.record());
+    boolean look(StreamRecord record) {
+        return archive.look(record);
+    }
+
+    /** Forgets a stream whose row in the shared queue names its folder. On its lane. */
+    void forget(StreamId stream) {
+        known.remove(stream);
     }
 
     @Override
@@ -182,12 +185,6 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                         id,
                         () -> Optional.ofNullable(KeyNoteFile.read(archive(id).path())))
                 .<@Nullable KeyNote>map(note -> note.orElse(null));
-    }
-
-    /** Number of changes of a stream's record; 0 if the stream is gone. Any thread. */
-    public long revision(StreamId stream) {
-        CatalogEntry entry = known.get(stream);
-        return entry == null ? 0 : entry.record().revision();
     }
 
     @Override

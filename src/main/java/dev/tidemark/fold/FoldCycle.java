@@ -92,7 +92,7 @@ class FoldCycle {
         }
         return Future.succeededFuture()
                 .compose(begun -> {
-                    fold.proven(prove(fold));
+                    fold.proven(proveBeforeFold(fold));
                     return know(fold);
                 })
                 .compose(known -> Mending.run(reader, fold))
@@ -107,6 +107,11 @@ class FoldCycle {
     }
 
     /** Step 0. Returns the position up to which the archive on disk is the one that was written. */
+    Position proveBeforeFold(StreamFold fold) {
+        return fold.archive.proveBeforeFold();
+    }
+
+    /** The same before a trim. */
     Position prove(StreamFold fold) {
         return fold.archive.prove();
     }
@@ -153,7 +158,7 @@ class FoldCycle {
                 return fold.isRefolding() ? endSearch(fold) : Future.succeededFuture(false);
             }
             SliceCheck check = new SliceCheck(fold, slices, List.of());
-            return check.hasLost() ? secondLook(fold, slices) : Future.succeededFuture(write(fold, slices, check));
+            return check.hasLost() ? secondLook(fold, slices) : write(fold, slices, check);
         });
     }
 
@@ -268,7 +273,7 @@ class FoldCycle {
                     Slice.count(again) > Slice.count(slices) && !new SliceCheck(fold, again, List.of()).hasLost();
             List<Slice> best = fuller ? again : slices;
             return refusedBehind(fold, best.get(best.size() - 1).last())
-                    .map(refused -> write(fold, best, new SliceCheck(fold, best, refused)));
+                    .compose(refused -> write(fold, best, new SliceCheck(fold, best, refused)));
         });
     }
 
@@ -312,7 +317,7 @@ class FoldCycle {
         }
     }
 
-    private boolean write(StreamFold fold, List<Slice> slices, SliceCheck check) {
+    private Future<Boolean> write(StreamFold fold, List<Slice> slices, SliceCheck check) {
         List<Slice> rest = slices;
         for (SliceCheck.Missing hole : check.missing()) {
             append(fold, rest, hole.at());
@@ -321,7 +326,10 @@ class FoldCycle {
         }
         append(fold, rest, check.last());
         fold.producers.appended(slices, clock.wallMs());
-        fold.archive.force();
+        return fold.force().map(forced -> publish(fold, slices, check)).andThen(ended -> fold.forced());
+    }
+
+    private boolean publish(StreamFold fold, List<Slice> slices, SliceCheck check) {
         fold.archive.publish(check.last());
         fold.producers.published();
         fold.folded(slices, check);
@@ -378,6 +386,11 @@ class FoldCycle {
     /** Trims the folded events that retention wants gone. */
     Future<Void> trim(StreamFold fold) {
         TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
+        if (fold.isOutOfTurn) {
+            // Trims and their reads are limited by the turns.
+            fold.turnOver |= mayTrim(fold, wanted);
+            return Future.succeededFuture();
+        }
         return knowLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
             Position below = trimBelow(fold, wanted);
             boolean nothingBelow = fold.firstLive.equals(Position.ZERO) || !fold.firstLive.isBefore(below);
@@ -400,6 +413,14 @@ class FoldCycle {
                         .compose(seen -> learnt ? trim(fold) : Future.succeededFuture());
             });
         });
+    }
+
+    /** False if the live log is within its bounds, or only too old and nobody waits: retention collects the trims by age. */
+    private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
+        return !fold.knowsLiveLog
+                || wanted.keepBytes() < Long.MAX_VALUE
+                || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal
+                || (fold.urgent && fold.firstLive.isBefore(wanted.keepFrom()));
     }
 
     /** Throws unless the archive that holds the events is still there. Only then events may be trimmed. */

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -117,8 +118,8 @@ final class FoldVerticle extends VerticleBase {
     }
 
     Future<Archived> recover(LiveStream stream, int stripe) {
-        return onFold(promise -> promise.complete(
-                ArchivedStripes.archived(stream, ports.archives().apply(stream.id()), stripe)));
+        return betweenSlices(
+                stream, () -> ArchivedStripes.archived(stream, ports.archives().apply(stream.id()), stripe));
     }
 
     Future<@Nullable Event> newest(LiveStream stream) {
@@ -128,17 +129,28 @@ final class FoldVerticle extends VerticleBase {
 
     /** Doesn't wait for a cycle, because that may be waiting for the stream to wake. */
     Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
-        return onFold(promise -> {
+        return betweenSlices(stream, () -> {
             ArchiveAppender archive = ports.archives().apply(stream.id());
             StreamFold fold = folds.get(stream.id());
             ProducerCheckpoints producers =
                     fold == null ? new ProducerCheckpoints(archive, stream.stripes()) : fold.producers;
-            promise.complete(StreamEnd.of(stream, archive, withTier.apply(archive), producers));
+            return StreamEnd.of(stream, archive, withTier.apply(archive), producers);
         });
     }
 
     Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
-        return onFold(promise -> promise.complete(of(stream).producers.requests(stripe)));
+        return betweenSlices(stream, () -> of(stream).producers.requests(stripe));
+    }
+
+    private <T> Future<T> betweenSlices(LiveStream stream, Callable<T> work) {
+        return onFold(promise -> {
+            StreamFold fold = folds.get(stream.id());
+            if (fold == null) {
+                complete(promise, work);
+            } else {
+                fold.betweenSlices(() -> complete(promise, work));
+            }
+        });
     }
 
     /** Runs blocking work of the archive's owner between cycles. If a cycle of the stream is under way, the work waits for its end. */
@@ -147,6 +159,7 @@ final class FoldVerticle extends VerticleBase {
             StreamFold fold = folds.get(stream);
             if (fold != null && fold.running) {
                 fold.afterwards.add(() -> complete(promise, work));
+                fold.hurry();
             } else {
                 complete(promise, work);
             }
@@ -206,9 +219,14 @@ final class FoldVerticle extends VerticleBase {
         }
     }
 
-    /** Forgets an idle stream, unless a fold is about to wake it. Any thread. */
-    void forgetIdle(LiveStream stream) {
+    /**
+     * Forgets an idle stream, unless a fold is about to wake it. Any thread.
+     *
+     * @param first runs on the fold in any case
+     */
+    void forgetIdle(LiveStream stream, Runnable first) {
         post(() -> {
+            first.run();
             StreamFold fold = folds.get(stream.id());
             if (fold != null) {
                 fold.whenQuiet(() -> {
@@ -229,6 +247,9 @@ final class FoldVerticle extends VerticleBase {
         if (fold.running) {
             fold.waitingForNext.add(promise);
             fold.urgent |= urgent;
+            if (urgent) {
+                fold.hurry();
+            }
             return;
         }
         fold.waiting.add(promise);
@@ -261,6 +282,7 @@ final class FoldVerticle extends VerticleBase {
         fold.running = true;
         fold.beginTurn(TURN_SLICES);
         fold.leaveLane = () -> leaveLane(fold);
+        fold.awaitOutside = this::awaitOutside;
         long beganNs = clock.monotonicNs();
         long folded = fold.foldedEvents;
         long trimmed = fold.trimmedEvents;
@@ -289,9 +311,17 @@ final class FoldVerticle extends VerticleBase {
         }
     }
 
+    private Future<Void> awaitOutside(CompletableFuture<Void> force) {
+        Promise<Void> forced = Promise.promise();
+        var unused = force.whenComplete((done, failure) -> post(() -> forced.complete(null, failure)));
+        queue.ended();
+        startNext();
+        return forced.future();
+    }
+
     private void ended(StreamFold fold, AsyncResult<Position> ended) {
         fold.running = false;
-        if (!trimming.remove(fold)) {
+        if (!trimming.remove(fold) && !fold.isOutOfTurn) {
             queue.ended();
         }
         boolean goesOn = ended.succeeded() && fold.turnOver;

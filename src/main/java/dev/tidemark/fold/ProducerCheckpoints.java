@@ -35,6 +35,8 @@ final class ProducerCheckpoints {
     private boolean ahead;
     /** Number of events since the last checkpoint. */
     private long events;
+    /** Number of slices that these events came in. */
+    private long slicesSince;
     /** True if one of these events had a producer. */
     private boolean changed;
     /** End of the roll file that the last slice went to. */
@@ -65,6 +67,7 @@ final class ProducerCheckpoints {
         // The number of events after the last checkpoint isn't known, so the next slice with a producer gets a new
         // checkpoint.
         events = archive.hasProducers() ? UNKNOWN : 0;
+        slicesSince = 0;
     }
 
     private ProducerHistory of(int stripe) {
@@ -88,6 +91,7 @@ final class ProducerCheckpoints {
         ahead = true;
         found.forEach(one -> of(one.stripe).remember(one.request));
         events = Math.min(UNKNOWN, events) + Slice.count(slices);
+        slicesSince++;
         changed |= !found.isEmpty();
         if (isDue(newFile, nowMs)) {
             write();
@@ -111,17 +115,19 @@ final class ProducerCheckpoints {
     }
 
     /**
-     * True if a checkpoint is due. A new file gets one, so that older files aren't needed. Otherwise, enough events must have come since
+     * True if a checkpoint is due. A new file gets one, so that older files aren't needed. Otherwise, enough events or slices must have come since
      * the last one.
      */
     private boolean isDue(boolean newFile, long nowMs) {
-        if (!newFile && (!changed || events < EVENTS_MIN)) {
+        int slicesMax = archive.checkpointSlices();
+        boolean isFarBack = slicesMax > 0 && slicesSince >= slicesMax;
+        if (!newFile && (!changed || (events < EVENTS_MIN && !isFarBack))) {
             return false;
         }
         histories.values().forEach(history -> history.expire(nowMs));
         long requests =
                 histories.values().stream().mapToLong(ProducerHistory::size).sum();
-        return newFile ? requests > 0 : events >= EVENTS_PER_REQUEST * requests;
+        return newFile ? requests > 0 : events >= (isFarBack ? 1 : EVENTS_PER_REQUEST) * requests;
     }
 
     private void write() {
@@ -129,6 +135,7 @@ final class ProducerCheckpoints {
         histories.forEach((stripe, history) -> all.put(stripe, history.all()));
         archive.appendProducers(all);
         events = 0;
+        slicesSince = 0;
         changed = false;
     }
 

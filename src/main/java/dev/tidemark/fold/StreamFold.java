@@ -8,12 +8,15 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The fold's knowledge of one stream. Everything but {@link #status} belongs to the fold/trim verticle. */
@@ -42,6 +45,14 @@ final class StreamFold {
     /** Tells the lane that the cycle under way only waits for Redis from now on. */
     Runnable leaveLane = () -> {};
 
+    /** Lets the cycle under way wait for a force outside the lane. The result completes on the lane. */
+    Function<CompletableFuture<Void>, Future<Void>> awaitOutside = Future::fromCompletionStage;
+    /** True if the cycle under way has given up its turn for a force. */
+    boolean isOutOfTurn;
+    /** The force that the cycle waits for; null if there is none. */
+    private ArchiveAppender.@Nullable Force forcing;
+    /** Tasks to run when the slice of that force is published, or has failed. */
+    private List<Runnable> afterForce = new ArrayList<>();
     /** True while the stream waits for its turn. */
     boolean queued;
     /** The callers that wait for the cycle under way, and for the one after that. */
@@ -221,6 +232,7 @@ final class StreamFold {
     /** Begins a turn of at most this many slices. */
     void beginTurn(int slices) {
         slicesLeft = slices;
+        isOutOfTurn = false;
         turnOver = false;
     }
 
@@ -240,10 +252,53 @@ final class StreamFold {
         return archive.bytes() > Math.max(stream.settings().ownArchiveMaxBytes(), archive.newestFileBytes());
     }
 
+    /** Forces the appended slice. If other streams share the force, the turn ends, and they are folded meanwhile. */
+    Future<Void> force() {
+        ArchiveAppender.Force force = archive.forceSoon();
+        if (force.done().isDone() && !force.done().isCompletedExceptionally()) {
+            return Future.succeededFuture();
+        }
+        forcing = force;
+        isOutOfTurn = true;
+        endTurn();
+        if (urgent || !afterwards.isEmpty()) {
+            hurry();
+        }
+        return awaitOutside.apply(force.done());
+    }
+
+    /** Lets a force that the cycle waits for begin now. */
+    void hurry() {
+        if (forcing != null) {
+            forcing.hurry().run();
+        }
+    }
+
+    /** Runs a task when the archive and the fold's knowledge of it agree, which they don't during a force. */
+    void betweenSlices(Runnable task) {
+        if (forcing == null) {
+            task.run();
+        } else {
+            afterForce.add(task);
+            hurry();
+        }
+    }
+
+    /** Notes that the slice of a force is published, or has failed. */
+    void forced() {
+        forcing = null;
+        if (!afterForce.isEmpty()) {
+            List<Runnable> tasks = afterForce;
+            afterForce = new ArrayList<>();
+            tasks.forEach(Runnable::run);
+        }
+    }
+
     /** Runs {@code next} when nothing of the stream is under way any more. */
     void whenQuiet(Runnable next) {
         if (running) {
             afterwards.add(() -> whenQuiet(next));
+            hurry();
         } else if (copying) {
             afterCopy.add(() -> whenQuiet(next));
         } else {

@@ -17,13 +17,14 @@ import io.vertx.core.Promise;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores each stream where it belongs: a young one in the shared queue, any other in its folder. Nobody else asks where a stream lies. A move
+ * Stores each stream where it belongs: in the shared queue, in its folder, or in both. Nobody else asks where a stream lies. A move
  * runs on the stream's lane of the fold, so each change of a young stream passes that lane too, but doesn't wait there for its force. Any
  * thread.
  */
@@ -58,12 +59,30 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     /** See {@link ArchiveStreamStore#archive}. */
     public ArchiveAppender archive(StreamId stream) {
         ArchiveAppender young = folders.has(stream) ? null : queue.archive(stream);
-        return young == null ? folders.archive(stream) : young;
+        return young == null ? queue.archive(stream, folders.archive(stream)) : young;
+    }
+
+    /** The archive of a stream's folder alone. */
+    public ArchiveAppender folder(StreamId stream) {
+        ArchiveAppender ofYoung = folders.has(stream) ? null : queue.findFolder(stream);
+        return ofYoung == null ? folders.archive(stream) : ofYoung;
     }
 
     /** See {@link ArchiveStreamStore#look}. */
-    public boolean look(StreamId stream) {
-        return folders.has(stream) ? folders.look(stream) : queue.hasLost(stream);
+    public boolean look(StreamRecord record) {
+        StreamId stream = record.id();
+        boolean hasChanged = (folders.has(stream) || queue.hasFolder(stream)) && folders.look(record);
+        if (hasChanged) {
+            queue.doubtFolder(stream);
+        }
+        return hasChanged || (queue.has(stream) && queue.hasLost(stream));
+    }
+
+    /** See {@link SharedQueue#tend(StreamId)}. */
+    public Future<Void> tend(StreamId stream) {
+        return fold.of(stream)
+                .exclusively(stream, Executors.callable(() -> queue.tend(stream)))
+                .mapEmpty();
     }
 
     private Future<Void> written(StreamId stream, CompletableFuture<Void> write) {
@@ -72,14 +91,21 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         return done.future().recover(failure -> ArchiveStreamStore.notWritten(stream, failure));
     }
 
+    /** Changes the row of a stream without a folder, and else the folder. */
     private Future<Void> change(
             StreamId stream, Supplier<CompletableFuture<Void>> young, Supplier<Future<Void>> folder) {
-        return !queue.has(stream)
-                ? folder.get()
-                : fold.of(stream)
-                        .exclusively(stream, () -> Optional.ofNullable(queue.has(stream) ? young.get() : null))
-                        .compose(asked ->
-                                asked.map(write -> written(stream, write)).orElseGet(folder));
+        BooleanSupplier lacksFolder = () -> queue.has(stream) && !queue.hasFolder(stream);
+        return lacksFolder.getAsBoolean() ? onLane(stream, lacksFolder, young, folder) : folder.get();
+    }
+
+    private Future<Void> onLane(
+            StreamId stream,
+            BooleanSupplier isForQueue,
+            Supplier<CompletableFuture<Void>> young,
+            Supplier<Future<Void>> otherwise) {
+        return fold.of(stream)
+                .exclusively(stream, () -> Optional.ofNullable(isForQueue.getAsBoolean() ? young.get() : null))
+                .compose(asked -> asked.map(write -> written(stream, write)).orElseGet(otherwise));
     }
 
     @Override
@@ -99,7 +125,13 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     @Override
     public Future<Void> replace(StreamRecord record) {
-        return change(record.id(), () -> queue.replace(record), () -> folders.replace(record));
+        StreamId id = record.id();
+        // A folder's stream may have a row, or get one meanwhile.
+        Supplier<Future<Void>> row = () -> queue.exists()
+                ? onLane(id, () -> queue.has(id), () -> queue.replace(record), Future::succeededFuture)
+                : Future.succeededFuture();
+        return change(
+                id, () -> queue.replace(record), () -> folders.replace(record).compose(written -> row.get()));
     }
 
     /** Only folders are renamed. */
@@ -170,14 +202,20 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
                 stream.id(), () -> queue.note(stream.id(), KeyNoteFile.text(note)), () -> folders.note(stream, note));
     }
 
-    /** Prepares a young stream for a time without use; see {@link SharedQueue#rest}. Completes when its fold has nothing under way. */
+    /** Prepares a stream for a time without use; see {@link SharedQueue#rest}. Completes when its fold has nothing under way. */
     public Future<Void> rest(StreamId stream, Position lostThrough) {
-        return change(stream, () -> queue.rest(stream, lostThrough), Future::succeededFuture)
+        return onLane(stream, () -> true, () -> queue.rest(stream, lostThrough), Future::succeededFuture)
                 .compose(noted -> fold.of(stream).quiet(stream));
     }
 
     /** Lets go of what the fold knows of an idle stream. */
     public void forget(LiveStream stream) {
-        fold.of(stream.id()).forgetIdle(stream);
+        StreamId id = stream.id();
+        fold.of(id).forgetIdle(stream, () -> {
+            if (queue.has(id)) {
+                queue.rested(id);
+                folders.forget(id);
+            }
+        });
     }
 }

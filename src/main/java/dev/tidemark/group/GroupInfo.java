@@ -56,6 +56,29 @@ public record GroupInfo(
     /** @param idleMs time since its last call */
     public record Consumer(String name, long pending, long idleMs) {}
 
+    /** The same group after a time in which nothing has happened. */
+    public GroupInfo later(long ms) {
+        Long older = behindMs == null || behindMs == 0 ? behindMs : Long.valueOf(behindMs + ms);
+        return new GroupInfo(
+                id,
+                generation,
+                settings,
+                position,
+                pending,
+                dead,
+                firstPending,
+                lastPending,
+                tally,
+                behind,
+                older,
+                read,
+                consumerCount,
+                consumers,
+                trouble,
+                oldestPendingMs,
+                waiting);
+    }
+
     /** True if somebody has to act: the group has dead letters, or can't deliver. */
     public boolean isInTrouble() {
         return dead > 0 || !trouble.isEmpty();

@@ -25,6 +25,11 @@ public interface GroupStore {
     /** The stream's journal, which is created if there is none. */
     Future<JournalLog> openJournal(StreamId stream);
 
+    /** True if both a stream and its journal are idle. */
+    default boolean isIdle(StreamName stream) {
+        return false;
+    }
+
     /** The names of all streams with a journal. */
     List<StreamName> withJournals();
 }

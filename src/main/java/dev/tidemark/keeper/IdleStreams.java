@@ -1,6 +1,5 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.Finish;
@@ -9,6 +8,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
 import io.vertx.core.Future;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
@@ -17,11 +17,15 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Spliterators;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +44,7 @@ public final class IdleStreams {
         /** Names a stream in the registry, and leaves its keys alone. */
         Future<Void> register(StreamRecord stream);
 
-        /** Removes the keys, unless they have an entry above the watermark. */
+        /** Takes a stream out of the registry. Its keys may go too, unless they have an entry above the watermark. */
         Future<Void> rest(KeeperStream stream, Position watermark);
     }
 
@@ -60,11 +64,18 @@ public final class IdleStreams {
     private final Map<String, Handle> handles = new ConcurrentHashMap<>();
     private final ReferenceQueue<KeeperStream> cleared = new ReferenceQueue<>();
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
+    private volatile long onDiskMsMax = Units.NONE;
 
     /** Gives a directory its idle streams. At first these are all young ones. */
     public static IdleStreams of(StreamDirectory directory, YoungStreams young, Keys keys, IdReservation ids) {
         IdleStreams idle = new IdleStreams(directory, young, keys, ids);
-        directory.count.addIdle(young.count());
+        int journals = (int) idle.journalsFrom(StreamName.journalPrefix("")).count();
+        directory.count.addIdle(young.count() - journals, journals);
+        for (KeeperStream found : directory.view()) {
+            found.idling = new Idling(idle);
+            found.idling().staysAwake = !mayHaveRow(found);
+            found.idling().exists = true;
+        }
         directory.idle = idle;
         return idle;
     }
@@ -74,6 +85,15 @@ public final class IdleStreams {
         this.young = young;
         this.keys = keys;
         this.ids = ids;
+    }
+
+    private static boolean mayHaveRow(KeeperStream stream) {
+        return !stream.isMerged() && !stream.id().generation().isAdopted();
+    }
+
+    /** Sets the age at which files leave the disk, and stay in the tier. */
+    public void leaveDiskAfter(long ageMs) {
+        onDiskMsMax = ageMs;
     }
 
     /** Tells of each young stream that is created, wakes or becomes idle from now on. The calls come on any thread. */
@@ -147,6 +167,12 @@ public final class IdleStreams {
         return young.namesFrom(first);
     }
 
+    /** The names of the young journals from one on, in their order. */
+    Stream<String> journalsFrom(String first) {
+        return StreamSupport.stream(Spliterators.spliteratorUnknownSize(young.namesFrom(first), 0), false)
+                .takeWhile(name -> name.startsWith(StreamName.journalPrefix("")));
+    }
+
     // ---- creation, deletion, moves
 
     /** Comes before a stream's record is stored. Otherwise a look-up could make a second object from that record. */
@@ -158,12 +184,12 @@ public final class IdleStreams {
 
     synchronized void created(KeeperStream stream) {
         Idling idling = stream.idling();
-        idling.staysAwake |= !young.has(stream.id()) || stream.id().generation().isAdopted();
+        idling.staysAwake |= !mayHaveRow(stream);
         idling.exists = true;
         tell(stream);
     }
 
-    /** Opens a young stream for a change of its record, and keeps it awake until the next look at it. Runs the change at once for another stream. */
+    /** Keeps a stream awake during a change, and until the next look at it. Opens it first if it is young. */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
         Idling idling = stream == null ? null : stream.idling;
@@ -174,7 +200,8 @@ public final class IdleStreams {
             idling.changes++;
         }
         // A keeper that has just let the stream rest closes it before it looks at this opening.
-        return directory.keepers.open(stream).compose(opened -> change.get()).andThen(ended -> {
+        Future<Void> open = young.has(id) ? directory.keepers.open(stream) : Future.succeededFuture();
+        return open.compose(opened -> change.get()).andThen(ended -> {
             synchronized (this) {
                 idling.changes--;
                 idling.wasChanged = true;
@@ -190,11 +217,11 @@ public final class IdleStreams {
     }
 
     /**
-     * Comes before a stream gets a folder, and gives its entry.
+     * Comes before events go to a folder, and keeps the stream awake until the next look at it.
      *
-     * @throws Problem if the stream is gone, or isn't open: a start would take missing keys of a stream with a folder for a loss
+     * @throws Problem if the stream is gone, or isn't open: a start would take missing keys of a direct stream for a loss
      */
-    public synchronized CatalogEntry beginMove(StreamId id) {
+    public synchronized KeeperStream beginMove(StreamId id) {
         KeeperStream stream = directory.find(id.name());
         if (stream == null || !stream.id().equals(id)) {
             throw Problem.noStream(id.name());
@@ -202,8 +229,8 @@ public final class IdleStreams {
         if (stream.idling().lacksKeys) {
             throw new Problem(Problem.Kind.UNAVAILABLE, "stream '" + id.name() + "' isn't open");
         }
-        keepAwake(stream);
-        return stream.entry;
+        stream.idling().wasChanged = true;
+        return stream;
     }
 
     // ---- waking
@@ -227,6 +254,13 @@ public final class IdleStreams {
         }
         stream.idling().isUnchecked = true;
         wake(stream);
+    }
+
+    /** Gives an idle stream its place in the rounds without opening it, because its folder must be copied. Null if it is gone. */
+    public @Nullable KeeperStream wake(StreamId id) {
+        KeeperStream stream = directory.find(id);
+        Optional.ofNullable(stream).ifPresent(KeeperStream::wake);
+        return stream;
     }
 
     /** Gives a stream its place in the rounds. */
@@ -284,7 +318,11 @@ public final class IdleStreams {
                 Math.max(stored.record().lifeFromMs(), Math.max(stored.last().ms(), lostMs));
         long dueMs = Math.min(
                 Lifetimes.after(lifeFromMs, lifetimeMs),
-                Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()));
+                Math.min(
+                        Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()),
+                        Lifetimes.after(
+                                stored.oldestOnDiskEndsMs(),
+                                stored.record().id().name().isJournal() ? Units.NONE : onDiskMsMax)));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (dueMs != Long.MAX_VALUE || isTooLarge) {
             young.dueAt(stored.record().id().name(), isTooLarge ? 0 : dueMs);
@@ -334,11 +372,14 @@ public final class IdleStreams {
             }
             idling.isUnchecked = false;
             becomeIdle(stream, stored);
+            forgetCleared();
+            handles.put(stream.name().value(), new Handle(stream, cleared));
             directory.awake.remove(stream.name().value());
             directory.count.rests(stream);
         }
         plan(stored, stream.settings(), stream.newest());
         tell(stream);
+        directory.stored(stream);
         idling.removal = directory
                 .callers
                 .here(idling.removal)

@@ -13,7 +13,7 @@ final class Idling {
     volatile boolean exists;
 
     volatile boolean isIdle;
-    /** True for a stream that has a folder or is adopted, or that is gone. */
+    /** True for a stream with several stripes or members, an adopted one, or one that is gone. */
     volatile boolean staysAwake;
     /** True if Redis may lack the stream's keys without any loss. */
     volatile boolean lacksKeys;

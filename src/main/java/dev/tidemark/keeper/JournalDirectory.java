@@ -7,7 +7,10 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +28,7 @@ public record JournalDirectory(StreamDirectory streams) {
 
     /** The names of the streams that have a journal. */
     public List<StreamName> owners() {
-        return streams.view().stream()
-                .map(KeeperStream::name)
-                .takeWhile(StreamName::isJournal)
-                .map(StreamName::owner)
-                .toList();
+        return owners(List.of(""), "", Integer.MAX_VALUE);
     }
 
     /** The first of those names above {@code after} that have one of the prefixes. */
@@ -37,13 +36,24 @@ public record JournalDirectory(StreamDirectory streams) {
         List<StreamName> found = new ArrayList<>();
         for (String prefix : StreamList.widest(prefixes)) {
             String wanted = StreamName.journalPrefix(prefix);
-            String name = prefix.compareTo(after) > 0
-                    ? streams.awake.ceilingKey(wanted)
-                    : streams.awake.higherKey(StreamName.journalPrefix(after));
-            while (name != null && name.startsWith(wanted) && found.size() < limit) {
-                found.add(new StreamName(name).owner());
-                name = streams.awake.higherKey(name);
+            String from = prefix.compareTo(after) > 0 ? wanted : StreamName.journalPrefix(after);
+            Predicate<@Nullable String> isWanted = name -> name != null && name.startsWith(wanted);
+            Predicate<String> isNew = name -> !name.equals(StreamName.journalPrefix(after));
+            IdleStreams idle = streams.idle;
+            // A journal that moves meanwhile is awake before it leaves the young ones, so those are asked first.
+            Set<String> names = new TreeSet<>();
+            if (idle != null) {
+                idle.journalsFrom(from)
+                        .takeWhile(isWanted)
+                        .filter(isNew)
+                        .limit(limit)
+                        .forEach(names::add);
             }
+            Stream.iterate(streams.awake.ceilingKey(from), isWanted, streams.awake::higherKey)
+                    .filter(isNew)
+                    .limit(limit)
+                    .forEach(names::add);
+            names.stream().limit(limit - found.size()).forEach(name -> found.add(new StreamName(name).owner()));
         }
         return found;
     }
@@ -81,8 +91,7 @@ public record JournalDirectory(StreamDirectory streams) {
 
     /** Deletes the journal of a name that no stream has, in the turn of that name. */
     Future<Void> deleteOf(StreamName stream) {
-        KeeperStream journal =
-                stream.isJournal() ? null : streams.awake.get(stream.journal().value());
+        KeeperStream journal = stream.isJournal() ? null : find(stream);
         return journal == null ? Future.succeededFuture() : delete(journal);
     }
 

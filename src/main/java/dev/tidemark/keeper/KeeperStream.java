@@ -127,6 +127,10 @@ public final class KeeperStream implements LiveStream {
         return entry.settings();
     }
 
+    public CatalogEntry entry() {
+        return entry;
+    }
+
     public StreamRecord record() {
         return entry.record();
     }
@@ -159,7 +163,7 @@ public final class KeeperStream implements LiveStream {
     }
 
     /** Notes that the archive has more events, may drop some, or must be copied soon. Any thread. */
-    void stored() {
+    public void stored() {
         onStored.accept(this);
     }
 
@@ -366,7 +370,7 @@ public final class KeeperStream implements LiveStream {
         return isIdle() && idling().isWhole;
     }
 
-    /** True if the stream lies in the shared queue. */
+    /** True if the shared queue tells the stream's end. */
     public boolean isYoung() {
         Idling known = idling;
         return known != null && known.owner.has(id());
@@ -397,7 +401,7 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public boolean isNewAndYoung() {
-        return createdHere && mayBecomeIdle();
+        return createdHere && mayBecomeIdle() && isYoung();
     }
 
     private void touch() {

@@ -57,20 +57,29 @@ final class StreamCount {
         return idle.get();
     }
 
-    void addIdle(int streams) {
+    int all() {
+        return count.get();
+    }
+
+    void addIdle(int streams, int journals) {
         count.addAndGet(streams);
         idle.addAndGet(streams);
-        taken.addAndGet(streams * IDLE_BYTES);
+        taken.addAndGet(((long) streams + journals) * IDLE_BYTES);
+    }
+
+    private void addIdle(KeeperStream stream, int more) {
+        boolean isJournal = stream.name().isJournal();
+        addIdle(isJournal ? 0 : more, isJournal ? more : 0);
     }
 
     void woke(KeeperStream stream) {
-        addIdle(-1);
+        addIdle(stream, -1);
         addAnyway(stream);
     }
 
     void rests(KeeperStream stream) {
         remove(stream);
-        addIdle(1);
+        addIdle(stream, 1);
     }
 
     boolean isCrowded() {

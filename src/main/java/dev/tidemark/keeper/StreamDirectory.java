@@ -172,6 +172,16 @@ public final class StreamDirectory implements Streams {
         return others == null ? change.get() : others.whileOpen(stream, change);
     }
 
+    /** Number of streams, with those that are being created. */
+    public int count() {
+        return count.all();
+    }
+
+    /** True if a name has a stream that isn't idle. */
+    public boolean isAwake(StreamName name) {
+        return awake.get(name.value()) != null;
+    }
+
     /** Number of idle streams. */
     public int idleCount() {
         return count.idle();

@@ -77,6 +77,9 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Removes the keys of a stream of one stripe, and its copy in the registry. Its events up to the watermark must be archived. */
     Future<Void> rest(StreamId stream, Position watermark);
 
+    /** Takes a stream out of the registry, and leaves its keys and its seam. */
+    Future<Void> leaveRegistry(StreamId stream);
+
     /** Replaces the description of a stream in the registry. */
     Future<Void> register(StreamId stream, String description);
 

@@ -31,10 +31,15 @@ public final class IdleRound {
 
     /** The archives of young streams. Futures complete on the caller's context. */
     public interface Archives {
+        /** False if a stream must stay awake for now, whatever a fold would do. */
+        default boolean mayRest(KeeperStream stream) {
+            return true;
+        }
+
         /** Opens a stream, folds all its events, and gives W. */
         Future<Position> foldAll(LiveStream stream);
 
-        /** Notes the end of a loss that no event follows, unless that is {@link Position#ZERO}. Waits until the fold has nothing under way. */
+        /** Gives a direct stream a row if it may have one. Notes the end of a loss that no event follows, unless that is {@link Position#ZERO}. Waits until the fold has nothing under way. */
         Future<Void> prepare(LiveStream stream, Position lostThrough);
 
         /** True if Redis needn't keep the events that are archived now. */
@@ -154,21 +159,24 @@ public final class IdleRound {
     }
 
     private Future<Boolean> rest(KeeperStream stream) {
+        if (!archives.mayRest(stream)) {
+            return Future.succeededFuture(false);
+        }
         if (stream.isUnopened()) {
             return keepers.rest(stream, null, Position.ZERO);
         }
         boolean isFolded = stream.snapshot(0).isOpen() && !stream.newest().isAfter(archives.watermark(stream));
-        if (isFolded && !archives.hasForGood(stream)) {
+        if (isFolded && stream.isYoung() && !archives.hasForGood(stream)) {
             return Future.succeededFuture(false);
         }
         // Also a fold without events proves that the archive is still there.
         return archives.foldAll(stream).compose(folded -> {
             Position lostThrough = stream.lostAtEnd();
-            if (lostThrough.equals(Position.ZERO) && !archives.hasForGood(stream)) {
+            if (lostThrough.equals(Position.ZERO) && stream.isYoung() && !archives.hasForGood(stream)) {
                 return Future.succeededFuture(false);
             }
             return archives.prepare(stream, lostThrough)
-                    .compose(prepared -> archives.hasForGood(stream)
+                    .compose(prepared -> archives.hasForGood(stream) && archives.mayRest(stream)
                             ? keepers.rest(stream, folded, lostThrough)
                             : Future.succeededFuture(false));
         });

@@ -33,6 +33,9 @@ final class RetentionBeat {
     private final SafeMark safe;
     private final Clock clock;
     private final long foldLagMsMax;
+    /** Time that a fold may wait for its force. */
+    volatile long forceMs;
+
     private final BooleanSupplier foldsAtOnce;
     private final IntSupplier streams;
 
@@ -138,7 +141,7 @@ final class RetentionBeat {
         long lagMs = stream.id().generation().isAdopted()
                 ? Math.max(foldLagMsMax, Math.min(waiting * ADOPTED_FOLD_MS, ADOPTED_LAG_FACTOR_MAX * foldLagMsMax))
                 : foldLagMsMax;
-        return Math.min(lagMs, stream.settings().liveMaxAgeMs());
+        return Math.min(lagMs - forceMs, stream.settings().liveMaxAgeMs());
     }
 
     /** True unless the tier lacks the oldest event of the live log: then nothing can be trimmed before S moves. */

@@ -47,6 +47,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     private final StreamVisits archives;
     private final StreamVisits liveLogs;
     private final Folds folds;
+    private final RetentionBeat beat;
     private final RetentionRound round;
     private final PruneRound prunes;
     private final MemoryPressure pressure;
@@ -81,16 +82,14 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         this.trimmable = tier.trimmable();
         this.redisMemory = redisMemory;
         this.foldsAtOnce = () -> pressure.isOn() || endangered.getAsBoolean();
-        this.round = new RetentionRound(
-                folds,
-                new RetentionBeat(
-                        pressure,
-                        trimmable,
-                        clock,
-                        foldLagMsMax,
-                        foldsAtOnce,
-                        () -> streams.view().size()),
-                clock);
+        beat = new RetentionBeat(
+                pressure,
+                trimmable,
+                clock,
+                foldLagMsMax,
+                foldsAtOnce,
+                () -> streams.view().size());
+        this.round = new RetentionRound(folds, beat, clock);
         this.prunes = new PruneRound(folds, tier, clock);
     }
 
@@ -174,6 +173,11 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             }
         }
         round.run(open);
+    }
+
+    /** Makes folds due earlier, because they wait so long for a shared force. Any thread. */
+    public void foldEarlierBy(long ms) {
+        beat.forceMs = ms;
     }
 
     /** A warning if folds are far behind; empty otherwise. Any thread. */

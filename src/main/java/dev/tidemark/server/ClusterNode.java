@@ -94,6 +94,8 @@ final class ClusterNode extends Service {
 
     /** The reason why other nodes can't trust this one; empty if they can. */
     private volatile String untrusted = "";
+    /** See {@link ClusterIdentity#isNew}; known before the node joins. */
+    private volatile boolean isNewCluster;
 
     /** @param forHeartbeats an instance with one event loop; closed with the node */
     ClusterNode(Vertx vertx, Vertx forHeartbeats, Configuration configuration, Clock clock) {
@@ -101,7 +103,8 @@ final class ClusterNode extends Service {
         this.forHeartbeats = forHeartbeats;
         format = new ClusterFormat(
                 configuration.get(ConfigurationKey.TIER_URL), configuration.get(ConfigurationKey.DATA));
-        shards = new NodeShards(vertx, configuration, clock).newHost(new FormatMarks(vertx, format));
+        shards =
+                new NodeShards(vertx, configuration, clock, () -> isNewCluster).newHost(new FormatMarks(vertx, format));
         callers = CallerContext.of(vertx);
         readPools = ReadPools.open(shards.machine());
         steps.undoBy(() -> callers.here(forHeartbeats.close()));
@@ -203,6 +206,7 @@ final class ClusterNode extends Service {
                                 .open(),
                         ours,
                         configuration.start().takePrefix())))
+                .onSuccess(admitted -> isNewCluster = admitted.isNew())
                 .compose(admitted -> agreed.get().map(admitted))
                 .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
                 .compose(table::identify);

@@ -15,9 +15,15 @@ import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** Gives the shards of a node their options and their health checks. */
-record NodeShards(Vertx vertx, Configuration configuration, Clock clock) implements LocalShards.Settings {
+record NodeShards(Vertx vertx, Configuration configuration, Clock clock, BooleanSupplier isNewCluster)
+        implements LocalShards.Settings {
+    NodeShards(Vertx vertx, Configuration configuration, Clock clock) {
+        this(vertx, configuration, clock, () -> false);
+    }
+
     /** The host for them. */
     LocalShards newHost(FormatGate formats) {
         return new LocalShards(
@@ -31,7 +37,7 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock) impleme
 
     @Override
     public ShardOptions options(int shard, long epoch) {
-        return new ShardSettings(configuration).ofNode(shard, epoch);
+        return new ShardSettings(configuration, isNewCluster.getAsBoolean()).ofNode(shard, epoch);
     }
 
     /** The node itself tells of the process, and of tokens and certificates. */

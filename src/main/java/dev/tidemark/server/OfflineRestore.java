@@ -39,7 +39,8 @@ import java.util.stream.Stream;
  */
 public final class OfflineRestore {
     /** Everything that an interrupted restore leaves in the directory. */
-    private static final Set<String> LEFT_BEHIND = Set.of("lock", "id", "archive", DataDirectory.UNFINISHED_ARCHIVE);
+    private static final Set<String> LEFT_BEHIND =
+            Set.of("lock", "id", "archive", SharedFiles.NEW_DATA, DataDirectory.UNFINISHED_ARCHIVE);
 
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
@@ -64,6 +65,7 @@ public final class OfflineRestore {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
             data.mark(FormatMark.of(backup));
+            SharedFiles.markNew(data);
             Restore restore = new Restore(backup, report, Clock.system(), progress);
             data.fillArchive(restore::run);
             return restore.leftOut();
@@ -85,7 +87,7 @@ public final class OfflineRestore {
                         && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs);
     }
 
-    /** Counts the restored streams that lie in the shared queue. Blocks. */
+    /** Counts the restored streams that lie only in the shared queue. Blocks. */
     public static long young(Path directory) throws IOException {
         return count(directory, Found::isYoung);
     }
@@ -98,13 +100,21 @@ public final class OfflineRestore {
             StreamRecords records = new StreamRecords(data.archive());
             List<StreamRecord> folders = records.look().streams();
             SharedQueue queue = new SharedFiles(data, records, archives).openIfThere(folders);
-            Set<StreamId> moved = folders.stream().map(StreamRecord::id).collect(Collectors.toSet());
+            Set<StreamId> direct = folders.stream()
+                    .map(StreamRecord::id)
+                    .filter(stream -> !queue.hasFolder(stream))
+                    .collect(Collectors.toSet());
             return Stream.concat(
-                            folders.stream().map(record -> new Found(record, false, () -> archives.stream(record))),
+                            folders.stream()
+                                    .filter(record -> direct.contains(record.id()))
+                                    .map(record -> new Found(record, false, () -> archives.stream(record))),
                             queue.streams(all -> true).stream()
-                                    .filter(record -> !moved.contains(record.id()))
+                                    .filter(record -> !direct.contains(record.id()))
                                     .map(record -> new Found(
-                                            record, true, () -> Objects.requireNonNull(queue.archive(record.id())))))
+                                            record,
+                                            !queue.hasFolder(record.id())
+                                                    && !record.id().name().isJournal(),
+                                            () -> Objects.requireNonNull(queue.archive(record.id())))))
                     .filter(counts)
                     .count();
         }

@@ -19,7 +19,7 @@ import java.util.List;
 /**
  * The young streams in a tier, for somebody who doesn't own it.
  *
- * @param streams their number
+ * @param streams the number of those without a folder
  * @param adopted the records of the adopted ones
  */
 public record CopiedQueue(int streams, List<StreamRecord> adopted) {
@@ -41,10 +41,16 @@ public record CopiedQueue(int streams, List<StreamRecord> adopted) {
             try (Archive archive = new Archive(data.archive(), Restore.LIMITS, Clock.system()::wallMs)) {
                 SharedQueue queue = new SharedFiles(data, new StreamRecords(data.archive()), archive)
                         .openIfThere(restore.records());
-                return new CopiedQueue(queue.count(), queue.streams(Generation::isAdopted));
+                return new CopiedQueue(withoutFolders(queue), queue.streams(Generation::isAdopted));
             }
         } finally {
             Disk.deleteTree(scratch);
         }
+    }
+
+    private static int withoutFolders(SharedQueue queue) {
+        return (int) queue.streams(all -> true).stream()
+                .filter(record -> !record.id().name().isJournal() && !queue.hasFolder(record.id()))
+                .count();
     }
 }

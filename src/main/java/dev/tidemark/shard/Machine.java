@@ -40,6 +40,9 @@ public interface Machine {
     /** Most streams that a round of a periodic job visits although they haven't changed. */
     int visitsMax();
 
+    /** Number of streams, of all shards together, from which {@code archive.young_bytes: auto} begins the shared queue. */
+    int fleetStreams();
+
     /** The disk of the archives. */
     Disk disk();
 

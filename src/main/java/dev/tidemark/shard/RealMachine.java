@@ -46,6 +46,11 @@ public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implement
     }
 
     @Override
+    public int fleetStreams() {
+        return 1_000;
+    }
+
+    @Override
     public Disk disk() {
         return Disk.REAL;
     }

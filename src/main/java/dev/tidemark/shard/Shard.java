@@ -167,7 +167,7 @@ public final class Shard {
                 storage::keepAll,
                 sources,
                 rules.autoCreate(),
-                rules.max(),
+                rules.max(found.young().queue().options().bytesMax() > 0),
                 rules.perMinuteMax(),
                 clock,
                 callers);
@@ -230,6 +230,13 @@ public final class Shard {
             return Future.succeededFuture();
         });
         streams.watch(stream -> all.changed(stream.name().owner()));
+        if (!found.young().own().isEmpty()) {
+            streams.watchStorage(stream -> {
+                if (!stream.isIdle()) {
+                    all.resting.remove(stream.name().owner());
+                }
+            });
+        }
         return all;
     }
 
@@ -266,6 +273,7 @@ public final class Shard {
             return work.ended();
         });
         storage.beginWork(audits);
+        work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
         streams.watch(lives::changed);
         streams.view().forEach(lives::changed);
     }
@@ -400,7 +408,7 @@ public final class Shard {
                 sources,
                 storage.tier().orElse(null),
                 streams::idleCount,
-                found.young().queue()::bytes,
+                storage::sharedBytes,
                 () -> interim().map(TierWait::warning).orElse(""));
     }
 

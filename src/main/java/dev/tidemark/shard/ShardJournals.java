@@ -73,6 +73,11 @@ final class ShardJournals implements GroupStore {
     }
 
     @Override
+    public boolean isIdle(StreamName stream) {
+        return !directory.streams().isAwake(stream) && !directory.streams().isAwake(stream.journal());
+    }
+
+    @Override
     public List<StreamName> withJournals() {
         return directory.owners();
     }

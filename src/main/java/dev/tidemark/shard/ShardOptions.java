@@ -1,7 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
-import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.event.settings.StreamSettings;
@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param tailTimeoutMs longest wait of a tail for a keeper
  * @param eraseWithinMs how soon the bytes of a deleted stream are gone
  * @param shards number of shards among which all streams are dealt; they share what the process spends on audits and caches
+ * @param measured beginnings of the names of the streams that have metrics of their own
  */
 public record ShardOptions(
         Path data,
@@ -29,7 +30,7 @@ public record ShardOptions(
         Streams streams,
         LiveLogParts.Options redis,
         BlockUse blocks,
-        SharedQueue.Options young,
+        QueueOptions young,
         TierSync.@Nullable Options tier,
         AdoptedSources.Options adoption,
         int keepers,
@@ -37,16 +38,26 @@ public record ShardOptions(
         long foldMaxLagMs,
         long tailTimeoutMs,
         long eraseWithinMs,
-        int shards) {
+        int shards,
+        List<String> measured) {
     /**
      * The rules for streams.
      *
      * @param defaults settings of streams that don't set their own
      * @param rules give new streams their lifetimes
      * @param autoCreate true if an append creates its stream
-     * @param max greatest number of streams
+     * @param max greatest number of streams; 0 for {@code auto}
      * @param perMinuteMax greatest number that are created in a minute
      */
     public record Streams(
-            StreamSettings defaults, List<StreamRule> rules, boolean autoCreate, int max, int perMinuteMax) {}
+            StreamSettings defaults, List<StreamRule> rules, boolean autoCreate, int max, int perMinuteMax) {
+        /** The values of {@code limits.streams: auto}, without and with the shared queue. */
+        private static final int FOLDERS_MAX = 100_000;
+
+        private static final int YOUNG_MAX = 10_000_000;
+
+        public int max(boolean mayBeYoung) {
+            return max > 0 ? max : mayBeYoung ? YOUNG_MAX : FOLDERS_MAX;
+        }
+    }
 }

@@ -26,18 +26,7 @@ class YoungArchiveTest extends ArchiveContract {
     private SharedQueue queue;
 
     private SharedQueue open() {
-        SharedQueue.Folders none = (record, note, excerpts) -> {
-            throw new AssertionError("the stream moves");
-        };
-        return SharedQueue.open(
-                QUEUE,
-                0,
-                entries,
-                index,
-                none,
-                new SharedQueue.Options(Long.MAX_VALUE, 60_000, 1 << 20),
-                Runnable::run,
-                () -> Sample.DAY);
+        return MemoryFolders.queueWithoutMoves(QUEUE, entries, index);
     }
 
     @Override

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.MemoryArchive;
+import dev.tidemark.archive.MemoryFolders;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.shared.SharedQueue;
@@ -175,15 +175,8 @@ class FoldWorkersTest {
     @Test
     void aYoungStreamThatIsBuriedBeforeItCountsAsDeletedIsNoFailure() throws Exception {
         Generation shared = YoungDisk.QUEUE;
-        SharedQueue queue = SharedQueue.open(
-                shared,
-                0,
-                new MemoryArchive(shared),
-                new MemoryArchive(shared),
-                (record, note, excerpts) -> fail("the stream moves"),
-                new SharedQueue.Options(Long.MAX_VALUE, 60_000, 1 << 20),
-                Runnable::run,
-                () -> Sample.DAY);
+        SharedQueue queue =
+                MemoryFolders.queueWithoutMoves(shared, new MemoryArchive(shared), new MemoryArchive(shared));
         FixedStream stream = new FixedStream(new StreamId(new StreamName("young"), new Generation(1)), Map.of());
         FakeLiveLog liveLog = new FakeLiveLog();
         KeeperWorld.succeeded(liveLog.create(stream.id(), 1, "{}"));

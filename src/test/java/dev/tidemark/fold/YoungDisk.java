@@ -4,34 +4,29 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.MemoryArchive;
+import dev.tidemark.archive.MemoryFolders;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.queue.BytesReader;
 import dev.tidemark.archive.queue.ExcerptReader;
-import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The disk of a {@link YoungSimulation}: the two archives of the shared queue, and the folders of streams that have moved. */
-final class YoungDisk implements SharedQueue.Folders {
+final class YoungDisk extends MemoryFolders {
     static final Generation QUEUE = new Generation(1);
 
     private final Random random;
     final MemoryArchive entries;
     MemoryArchive index = new MemoryArchive(QUEUE, StreamSettings.Roll.HOURLY);
-    final Map<StreamId, StreamRecord> records = new LinkedHashMap<>();
-    final Map<StreamId, MemoryArchive> folders = new LinkedHashMap<>();
     /** True if the process dies within the next move. */
     boolean killsMove;
 

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.shared.QueueHost;
+import dev.tidemark.archive.shared.QueueOptions;
+import dev.tidemark.archive.shared.Reunion;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
@@ -68,15 +71,16 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
         disk = world.disk;
         cluster = world.cluster;
         FakeClock clock = world.clock;
-        queue = SharedQueue.open(
+        queue = SharedQueue.over(
                 YoungDisk.QUEUE,
-                world.reservation == null ? 0 : world.reservation.highMs(),
                 disk.entries,
                 disk.index,
                 disk,
-                new SharedQueue.Options(world.youngBytes, ERASE_MS, 4_000),
+                new QueueOptions(world.youngBytes, ERASE_MS, 4_000),
                 task -> world.loop.schedule(world.random.nextInt(3), task),
                 clock::wallMs);
+        queue.load(world.reservation == null ? 0 : world.reservation.highMs());
+        queue.admit(true);
         if (cluster == null) {
             queue.completeIndex();
         } else {
@@ -106,9 +110,8 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
 
     private List<StreamRecord> meetFolders() {
         for (StreamRecord folder : List.copyOf(disk.records.values())) {
-            Supplier<ArchiveAppender> archive = () -> disk.folders.get(folder.id());
             if (world.mutant != Mutant.TRUSTS_A_HALF_WRITTEN_FOLDER) {
-                StreamRecord counts = queue.meet(folder, archive);
+                StreamRecord counts = new Reunion(queue).meet(folder);
                 assertNotNull(counts);
                 if (counts.deleted()) {
                     disk.records.remove(folder.id());
@@ -129,9 +132,12 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
                 idle.foundAwake(young.id().name(), isRegistered);
             }
         }
-        queue.onMove(stream -> {
-            idle.beginMove(stream);
-            return () -> {};
+        queue.host(new QueueHost() {
+            @Override
+            public Runnable beginMove(StreamId stream) {
+                idle.beginMove(stream);
+                return () -> {};
+            }
         });
         LifeRound lives = new LifeRound(streams.lifetimes, keepers, () -> !world.away, world.loop, clock);
         IdleRound round = new IdleRound(idle, new Resting(), this, IDLE_MS, world.loop, clock);
@@ -228,7 +234,8 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     }
 
     private Position copied(StreamId stream) {
-        return Position.max(cluster.folderCopied(stream), queue.copiedOf(stream, cluster.queueCopied()));
+        return Position.max(
+                cluster.folderCopied(stream), queue.copiedOf(stream, cluster.queueCopied(), (folder, base) -> true));
     }
 
     /** The upkeep of the queue, the removals that have failed, and the look for lost entries. */

@@ -519,6 +519,15 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         });
     }
 
+    /** See {@link LiveLog#leaveRegistry}. */
+    Future<Void> leaveRegistry(StreamId stream) {
+        return once(Command.DELETE_STREAM, "rest with keys " + stream, () -> {
+            String generation = stream.generation().toString();
+            registry.computeIfPresent(stream.name(), (name, text) -> isOf(generation, text) ? null : text);
+            return null;
+        });
+    }
+
     void dropEnd(StreamId stream) {
         texts.computeIfPresent(
                 FakePrefix.END + stream.name().value(),

@@ -264,6 +264,11 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
+    public Future<Void> leaveRegistry(StreamId stream) {
+        return ifOurs(() -> redis.leaveRegistry(stream));
+    }
+
+    @Override
     public Future<Void> rest(StreamId stream, Position watermark) {
         return ifOurs(() -> redis.rest(stream, watermark));
     }

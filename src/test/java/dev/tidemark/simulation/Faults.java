@@ -6,7 +6,9 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.owner.Tier;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,11 +18,11 @@ import java.util.Map;
  *
  * <ul>
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
- * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged.
+ * <li>Its machine loses power, or its disk once the tier knows of the start. One of the newest entries of the shared queue is damaged.
  * <li>Redis is unreachable or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
  * <li>Others remove records of groups from Redis while the owner is down.
- * <li>The tier fails all requests or some. The disk is full, or forces fail. The clock jumps.
+ * <li>The tier fails all requests or some, or an empty one takes its place. The disk is full, or forces fail. The clock jumps.
  * </ul>
  */
 final class Faults {
@@ -210,7 +212,15 @@ final class Faults {
         world.runUntil("rest", 12_000);
         world.time.run(20);
         site.kill(false);
-        damageQueueEnd();
+        damageQueue(0);
+        site.start();
+    }
+
+    /** Kills a quiet owner, and damages an entry of the shared queue that others follow. */
+    void dieWithDamage() throws IOException {
+        site.run(2_000);
+        site.kill(false);
+        damageQueue(1 + world.random.nextInt(8));
         site.start();
     }
 
@@ -227,9 +237,10 @@ final class Faults {
         site.start();
     }
 
-    private void damageQueueEnd() throws IOException {
-        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueueEnd("third")) {
-            world.note("the end of the shared queue is damaged");
+    /** @param newer number of events that follow the damaged one */
+    private void damageQueue(int newer) throws IOException {
+        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueue("third", newer)) {
+            world.note("an entry of the shared queue is damaged");
             model.damageYoungStreams();
         }
     }
@@ -284,13 +295,37 @@ final class Faults {
         site.start();
     }
 
+    /** Lets the next server start with an empty tier, unless only the old one has some events. */
+    void replaceTier() throws IOException {
+        site.kill(false);
+        if (!Files.exists(site.owner.machine.remains().resolve(Tier.NEEDED))) {
+            world.note("a new tier");
+            world.bucket.clear();
+            model.loseTier();
+        }
+        site.start();
+    }
+
+    void dieWithMachine() throws IOException {
+        site.kill(true);
+        loseMachine();
+        site.start();
+    }
+
+    private void loseMachine() throws IOException {
+        world.note("the machine is lost");
+        Disk.deleteTree(site.owner.machine.remains());
+        world.redis.restore(new FakeLiveLog().image());
+        model.lose(true);
+    }
+
     private void startAgain() throws IOException {
         boolean wasDoubted = world.time.elapsedMs() < site.doubtedUntilMs;
         if (world.oneIn(6)) {
             world.note("hours pass");
             world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
         }
-        damageQueueEnd();
+        damageQueue(0);
         if (wasDoubted) {
             site.doubtedUntilMs = Long.MAX_VALUE;
         }
@@ -298,10 +333,7 @@ final class Faults {
                 && plan.loss() == Plan.Loss.EVERYTHING
                 && world.oneIn(5)
                 && !site.isUnknownToTier()) {
-            world.note("the machine is lost");
-            Disk.deleteTree(site.owner.machine.remains());
-            world.redis.restore(new FakeLiveLog().image());
-            model.lose(true);
+            loseMachine();
         } else if (world.oneIn(3)) {
             loseRedis();
         }

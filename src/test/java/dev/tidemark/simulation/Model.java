@@ -192,6 +192,14 @@ final class Model {
                         .forEach(event -> event.isForgotten |= event.mayBeLost && event.attemptsUnderWay > 0));
     }
 
+    void loseTier() {
+        for (History stream : all()) {
+            stream.copied = Position.ZERO;
+            stream.isCreationCopied = false;
+            stream.copiedSetting = 0;
+        }
+    }
+
     void damageYoungStreams() {
         losses++;
         for (History stream : all()) {
@@ -199,6 +207,12 @@ final class Model {
                 stream.mayHaveGap = true;
                 stream.setting = 0;
                 sent(stream.kind).values().forEach(event -> event.mayBeLost = true);
+            }
+            // A journal is a young stream too, and may lose the creation or the deletion of a group.
+            for (GroupHistory group : stream.groups.values()) {
+                group.doubt();
+                group.exists = false;
+                group.isDeleted = false;
             }
         }
     }

@@ -32,6 +32,7 @@ abstract class Owner {
     private static final long RESPONSE_MS_MAX = 120_000;
 
     final World world;
+    final Plan plan;
     final Configuration configuration;
     final SimulatedMachine machine;
     private final Context main;
@@ -39,7 +40,8 @@ abstract class Owner {
 
     Owner(World world, Plan plan, Path data) throws IOException {
         this.world = world;
-        configuration = plan.configuration(Files.createDirectories(data));
+        this.plan = plan;
+        configuration = plan.configuration(world, Files.createDirectories(data));
         machine = new SimulatedMachine(
                 world,
                 data,
@@ -112,7 +114,7 @@ abstract class Owner {
 
         @Override
         Future<?> start(long epoch, boolean doubted) {
-            ShardOptions options = new ShardSettings(configuration).ofServer();
+            ShardOptions options = plan.scaledDown(new ShardSettings(configuration).ofServer());
             return begin(() -> DataLock.take(machine.vertx(), options.data(), false, steps)
                     .compose(data -> LocalState.open(machine, options, data, steps))
                     .compose(state -> Shard.start(machine, options, state, steps))
@@ -176,7 +178,7 @@ abstract class Owner {
 
         @Override
         public ShardOptions options(int shard, long epoch) {
-            return new ShardSettings(configuration).ofNode(shard, epoch);
+            return plan.scaledDown(new ShardSettings(configuration, plan.isNewCluster()).ofNode(shard, epoch));
         }
 
         @Override

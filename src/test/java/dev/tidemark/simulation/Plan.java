@@ -1,7 +1,9 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.simulation.machine.World;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,7 +53,10 @@ record Plan(
 
         Map<String, String> settings = new TreeMap<>();
         settings.put("redis.pack", world.oneIn(2) ? "on" : "off");
-        settings.put("archive.young_bytes", young ? "1KiB" : "none");
+        settings.put("archive.young_bytes", !young ? "none" : world.oneIn(3) ? "auto" : "1KiB");
+        if (!world.oneIn(3)) {
+            settings.put("streams.defaults.live_max_age", defaultLags ? "15s" : "2s");
+        }
         settings.put("memory.max", smallMemory ? "1MiB" : "64MiB");
         if (!defaultLags) {
             settings.put("fold_max_lag", "1s");
@@ -99,8 +104,44 @@ record Plan(
         return kind != Kind.SERVER;
     }
 
-    Configuration configuration(Path data) {
+    /** The same options with a shared queue whose streams soon move, and whose files are soon compacted. */
+    ShardOptions scaledDown(ShardOptions real) {
+        QueueOptions young = real.young();
+        return new ShardOptions(
+                real.data(),
+                real.limits(),
+                real.streams(),
+                real.redis(),
+                real.blocks(),
+                new QueueOptions(
+                        Math.min(young.youngBytes(), 2 << 10),
+                        young.choice(),
+                        young.isNewData(),
+                        young.eraseWithinMs(),
+                        smallMemory ? 4 << 10 : young.fileBytes(),
+                        young.isOurs()),
+                real.tier(),
+                real.adoption(),
+                real.keepers(),
+                real.keeperLimits(),
+                real.foldMaxLagMs(),
+                real.tailTimeoutMs(),
+                real.eraseWithinMs(),
+                real.shards(),
+                real.measured());
+    }
+
+    /** False for a cluster of an earlier release, whose queue stays in format 6 unless an owner has {@code auto}. */
+    boolean isNewCluster() {
+        return streams.size() != 3;
+    }
+
+    /** Some runs change {@code archive.young_bytes} with each owner. */
+    Configuration configuration(World world, Path data) {
         Map<String, String> all = new TreeMap<>(settings);
+        if (streams.size() == 6 && loss != Loss.QUEUE_END) {
+            all.put("archive.young_bytes", world.oneOf(List.of("none", "auto", "1KiB")));
+        }
         all.putAll(Map.of(
                 "data",
                 data.toString(),

@@ -1,9 +1,11 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
@@ -113,6 +115,13 @@ final class ShardSimulation {
         if (site.owner.shard().figures().idleStreams().getAsInt() > 0) {
             world.count("steps with idle streams");
         }
+        for (History stream : streams()) {
+            if (site.owner.shard().streams().find(stream.kind.stream) instanceof KeeperStream kept
+                    && kept.isYoung()
+                    && Files.exists(Archive.folderOf(site.data.resolve("archive"), stream.id))) {
+                world.count(kept.isIdle() ? "steps with an idle folder" : "steps with a folder and a row");
+            }
+        }
     }
 
     private void step() throws IOException {
@@ -153,17 +162,24 @@ final class ShardSimulation {
         } else if (plan.loss() == Plan.Loss.QUEUE_END) {
             createLasting();
             appendToAll();
-            faults.dieAfterARest();
+            if (world.oneIn(2)) {
+                faults.dieAfterARest();
+            } else {
+                foldOften();
+                faults.dieWithDamage();
+            }
             readAll();
+        } else if (plan.inCluster() && plan.defaultLags() && plan.loss() == Plan.Loss.EVERYTHING && world.oneIn(2)) {
+            // A creation doesn't wait for tier.max_lag.
+            pause(3_000);
+            createLasting();
+            pause(6_000);
+            faults.dieWithRedis(false);
+            pause(0);
         } else if (plan.inCluster() && world.oneIn(6)) {
             createLasting();
             pause(3_000);
-            faults.dieWithoutEnds(() -> {
-                for (int i = 0; i < 4; i++) {
-                    appendToAll();
-                    streams().forEach(stream -> site.owner.await("a fold", writers.fold(stream)));
-                }
-            });
+            faults.dieWithoutEnds(this::foldOften);
             readAll();
         }
     }
@@ -195,6 +211,18 @@ final class ShardSimulation {
                 appendToAll();
                 streams().forEach(consumers::hold);
             });
+        } else if (plan.loss() == Plan.Loss.EVERYTHING
+                && plan.kind() == Plan.Kind.SERVER_WITH_TIER
+                && plan.young()
+                && world.oneIn(2)) {
+            // The new tier must get the folders of idle streams too.
+            rest();
+            faults.replaceTier();
+            rest();
+            pause(plan.defaultLags() ? 340_000 : 10_000);
+            faults.dieWithMachine();
+            rest();
+            readAll();
         } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster() && (!plan.young() || world.oneIn(3))) {
             rest();
             appendToAll();
@@ -233,6 +261,13 @@ final class ShardSimulation {
 
     private void appendToAll() {
         streams().forEach(stream -> site.owner.await("an append", writers.append(stream)));
+    }
+
+    private void foldOften() {
+        for (int i = 0; i < 4; i++) {
+            appendToAll();
+            streams().forEach(stream -> site.owner.await("a fold", writers.fold(stream)));
+        }
     }
 
     private void readAll() {

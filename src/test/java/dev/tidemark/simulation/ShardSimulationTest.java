@@ -33,6 +33,8 @@ class ShardSimulationTest {
                 "the disk is full",
                 "default lags",
                 "steps with idle streams",
+                "steps with an idle folder",
+                "steps with a folder and a row",
                 "duplicates",
                 "duplicate parts",
                 "filtered reads",

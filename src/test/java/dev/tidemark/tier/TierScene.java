@@ -56,7 +56,7 @@ final class TierScene implements AutoCloseable {
                         }
                         List<TierUpload.Source> some = sources(changed);
                         changed = List.of();
-                        return new TierUpload.Visit(some, List.of(), false);
+                        return new TierUpload.Visit(some, List.of(), List.of(), false);
                     }
                 },
                 moved -> {},

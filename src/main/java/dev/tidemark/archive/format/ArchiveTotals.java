@@ -49,6 +49,28 @@ public final class ArchiveTotals {
         }
     }
 
+    /** The totals of an archive whose files aren't known. */
+    public static ArchiveTotals of(Position last, Map<Integer, StripeCount> counts) {
+        ArchiveTotals totals = new ArchiveTotals();
+        totals.last = last;
+        counts.forEach((stripe, count) -> {
+            if (count.lastOrdinal() > 0) {
+                totals.counter(stripe).before = count;
+                totals.events += count.uncounted() + count.events();
+            }
+        });
+        return totals;
+    }
+
+    public StripeCount of(int stripe) {
+        Counter counter = stripes.get(stripe);
+        return counter == null ? StripeCount.NONE : counter.now();
+    }
+
+    public long lastOrdinal(int stripe) {
+        return of(stripe).lastOrdinal();
+    }
+
     public ArchiveTotals copy() {
         ArchiveTotals copy = new ArchiveTotals();
         copy.cycle = cycle;

@@ -1,60 +1,72 @@
 package dev.tidemark.archive.shared;
 
-import dev.tidemark.archive.shared.SharedWriter.Change;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.event.id.Problem;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Iterator;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
 /**
- * Gets outdated entries and removed streams out of the shared queue: begins a new file, writes each stream there once, and removes the
- * older files. Only the newest entry of a stream counts, so a kill at any step loses nothing, and the next start begins again.
- * If room is short, each older file goes as soon as its streams are written, so that the room for one file is enough.
- * The caller holds {@link SharedWriter#writing} for each step.
+ * Gets outdated entries and removed streams out of the shared queue: begins a new file, writes each stream there once, and removes the older
+ * files. On the way it <b>joins</b> each stream's body and pieces into a new body. Only the newest entries of a stream count, so a kill at any
+ * step loses nothing, and the next start begins again. If room is short, each older file goes as soon as its streams are written, so that the
+ * room for one file is enough.
+ *
+ * <p>One thread at a time. Folds go on while it reads.
  */
 final class Compaction {
-    private static final int ROWS_A_STEP = 4_096;
+    private static final int STEP_ROWS = 4_096;
+    /** The part of the heap that the excerpts of one step may take. */
+    private static final int HEAP_PART = 64;
+
+    private static final long STEP_BYTES =
+            Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
     private enum State {
-        /** Reads the older files in their order. */
+        /** Looks for the streams that have entries in the files that go next. */
+        CHOOSING,
+        /** Writes them anew. */
         COPYING,
-        /** Looks for streams whose entries it couldn't read there. */
-        SEARCHING,
         /** Waits until index and tier have what was written. */
         WAITING,
         DONE
     }
 
+    /** @param order the streams of one step should have their entries side by side */
+    private record Chosen(Row row, boolean hasPieces, long order) {}
+
+    private final SharedQueue queue;
     private final SharedLog log;
-    private final Rows rows;
-    private final SharedWriter writer;
     /** The last number of the files that go. */
     private final long cut;
 
-    private final long oldEnd;
-    private State state = State.COPYING;
+    private State state = State.CHOOSING;
     /** True once all older files are gone. */
     boolean isComplete;
-
-    private long copied;
     /** The last number of the files that go next. */
     private long leaving;
 
-    private Iterator<Row> unseen = Collections.emptyIterator();
+    /** The same of those that are gone. */
+    private long gone;
+
+    private List<Chosen> chosen = List.of();
+    private int copied;
     /** The last entry that was written in the place of those files; 0 until that is known. */
     long end;
 
-    Compaction(SharedLog log, Rows rows, SharedWriter writer) {
-        this.log = log;
-        this.rows = rows;
-        this.writer = writer;
-        oldEnd = log.end();
+    /** The caller holds {@link SharedWriter#writing}. */
+    Compaction(SharedQueue queue) {
+        this.queue = queue;
+        log = queue.log();
         cut = log.roll();
         // The newest file never goes, so there must be a newer one.
-        writer.first(List.of(new Change("", 0, none -> Head.of(Head.Kind.MARK), null)));
-        rows.beginAnew();
+        queue.writer().first(List.of(Change.of(Head.of(Head.Kind.MARK))));
+        queue.rows.beginAnew();
     }
 
     boolean isDone() {
@@ -69,79 +81,108 @@ final class Compaction {
      */
     boolean step(long copiedToTier, boolean isRoomShort) {
         switch (state) {
-            case COPYING -> copy(isRoomShort);
-            case SEARCHING -> search();
+            case CHOOSING -> choose(isRoomShort ? oldestFileEnd() : cut);
+            case COPYING -> {
+                if (isRoomShort && leaving > oldestFileEnd()) {
+                    choose(oldestFileEnd());
+                }
+                copy();
+            }
             case WAITING -> {
                 if (log.indexed() < end || copiedToTier < end) {
                     return false;
                 }
-                isComplete = log.prune(leaving);
-                state = leaving == cut ? State.DONE : State.COPYING;
+                isComplete = queue.writer().locked(() -> log.prune(leaving));
+                gone = leaving;
+                state = leaving == cut ? State.DONE : State.CHOOSING;
             }
             case DONE -> {}
         }
         return state != State.DONE;
     }
 
-    private void copy(boolean isRoomShort) {
-        long passed = copied >= oldEnd ? cut : isRoomShort ? log.beforeFileOf(copied) : 0;
-        if (passed > leaving) {
-            leaving = passed;
-            beginSearch();
-            return;
-        }
-        List<Change> changes = new ArrayList<>();
-        long through = log.read(copied, oldEnd, (entry, head, excerpts) -> {
-            Row row = head.kind() == Head.Kind.STREAM ? rows.find(head.name(), head.generation()) : null;
-            byte[] summary = row == null || !excerpts.hasRemaining() ? null : row.summary;
-            if (row != null && summary != null && Summary.decode(summary).body() == entry) {
-                changes.add(again(row, summary, SharedLog.rest(excerpts)));
-            }
-        });
-        writer.first(changes);
-        copied = through;
+    private long oldestFileEnd() {
+        return Math.min(cut, log.endOfFileAfter(gone));
     }
 
-    private void beginSearch() {
-        state = State.SEARCHING;
+    private void choose(long through) {
+        leaving = through;
+        List<Chosen> all = new ArrayList<>();
         // A stream that is deleted meanwhile gets a new entry by that.
-        List<Row> tombstones = List.copyOf(rows.tombstones());
-        unseen = Stream.concat(tombstones.stream(), rows.streams().stream()).iterator();
-    }
-
-    private void search() {
-        try {
-            List<Change> changes = new ArrayList<>();
-            for (int i = 0; i < ROWS_A_STEP && unseen.hasNext(); i++) {
-                Row row = unseen.next();
-                byte[] summary = row.summary;
-                long body = Summary.decode(summary).body();
-                boolean old = body > 0 && body <= leaving;
-                byte[] excerpts = old ? log.excerpts(body) : null;
-                if (old && excerpts == null) {
-                    row.lose(summary);
-                }
-                if (old || row.entry <= leaving) {
-                    changes.add(again(row, summary, excerpts));
+        for (Collection<Row> rows : List.of(queue.rows.tombstones(), queue.rows.streams())) {
+            for (Row row : rows) {
+                long oldest = row.oldestEntry();
+                if (oldest <= through) {
+                    // A round has its pieces in the order of generations. Bodies may lie anywhere.
+                    boolean hasPieces = row.hasPieces();
+                    all.add(new Chosen(row, hasPieces, hasPieces ? row.generation : oldest));
                 }
             }
-            writer.first(changes);
-        } catch (RuntimeException failure) {
-            beginSearch();
-            throw failure;
         }
-        if (!unseen.hasNext()) {
+        all.sort(Comparator.comparing(Chosen::hasPieces).thenComparingLong(Chosen::order));
+        chosen = all;
+        copied = 0;
+        state = State.COPYING;
+    }
+
+    private void copy() {
+        Map<Row, RecentPart> some = new LinkedHashMap<>();
+        int next = copied;
+        for (long bytes = 0; next < chosen.size() && some.size() < STEP_ROWS && bytes < STEP_BYTES; next++) {
+            Row row = chosen.get(next).row;
+            if (row.kind != Head.Kind.GONE && row.oldestEntry() <= leaving) {
+                RecentPart recent = row.recent();
+                some.put(row, recent);
+                // Bodies are only copied, and so gain nothing from large steps.
+                bytes += recent.summary().parts().bytes() * (recent.pieces().length == 0 ? 8L : 1L);
+            }
+        }
+        Map<Long, byte[]> excerpts = log.excerpts(some.values().stream()
+                .flatMapToLong(recent -> Arrays.stream(recent.entries()))
+                .sorted()
+                .toArray());
+        List<Change> changes = new ArrayList<>();
+        some.forEach((row, recent) -> changes.add(again(row, recent, excerpts)));
+        queue.writer().first(changes);
+        // A loss at the end of a stream may have kept its join from being written.
+        boolean isStepDone =
+                some.keySet().stream().allMatch(row -> row.kind == Head.Kind.GONE || row.oldestEntry() > leaving);
+        copied = isStepDone ? next : copied;
+        if (copied == chosen.size()) {
+            chosen = List.of();
             end = log.end();
             state = State.WAITING;
         }
     }
 
-    /** @param summary the one that the excerpts belong to; a reader may just have taken them for lost */
-    private static Change again(Row row, byte[] summary, byte @Nullable [] excerpts) {
-        return new Change(
-                row.name,
-                row.generation,
-                head -> head == null || excerpts == null ? head : head.with(Summary.decode(summary)),
-                excerpts);
+    private Change again(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
+        Summary summary = recent.summary();
+        if (summary.parts().newest() == 0) {
+            return Change.of(row.name, row.generation, head -> head);
+        }
+        byte[] body = recent.pieces().length == 0 ? excerpts.get(summary.parts().body()) : null;
+        if (body != null) {
+            return Change.ofJoin(row, body, summary.parts());
+        }
+        SmallArchive joined = recent.load(
+                        summary.start(),
+                        before -> false,
+                        excerpts::get,
+                        splice -> splice.packing(summary.end().producersFrom()))
+                .archive();
+        if (summary.isBeyond(joined.totals()) && row.isYoung()) {
+            checkEnd(row);
+        }
+        return Change.ofJoin(row, joined.bytes(), summary.parts());
+    }
+
+    /** Lets the new head tell of a loss at the end. */
+    private void checkEnd(Row row) {
+        try {
+            new ArchiveParts(queue, row, row.id()).checkEnd();
+        } catch (Problem | ArchiveException e) {
+            // The stream is deleted, or its folder can't be read. Its next opening finds the loss.
+            row.isChecked = false;
+        }
     }
 }

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first part of an entry of the shared queue: all that is known of one stream, but for its events. So only the newest entry of a stream
- * counts, and the one that has its events.
+ * counts, and those that have its events.
  *
  * <pre>
- *   entry:  head's length | head | excerpts of the stream's whole archive, if the summary names this entry
+ *   entry:  head's length | head | excerpts, if the summary names this entry as the body or the newest piece
  *   head:   kind | name | generation | time | life from | attributes | note | summary                 (as {@link Fields})
  * </pre>
  *
@@ -139,9 +139,9 @@ record Head(
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 
-    /** About the bytes of an entry with this head and the stream's excerpts. */
+    /** About the bytes of an entry with this head and the stream's body. */
     long weight() {
-        return FRAME_BYTES + name.length() + attributes.length() + note.length() + Summary.bytesOf(summary);
+        return FRAME_BYTES + name.length() + attributes.length() + note.length() + Summary.bodyBytesOf(summary);
     }
 
     /** The entry with this head, and with these excerpts. */
@@ -156,6 +156,17 @@ record Head(
         byte[] entry = Arrays.copyOf(first, first.length + excerpts.length);
         System.arraycopy(excerpts, 0, entry, first.length, excerpts.length);
         return entry;
+    }
+
+    /** Leaves the excerpts of an entry in the buffer. False if the entry has another form. */
+    static boolean skip(ByteBuffer entry) {
+        try {
+            int length = Fields.length(entry);
+            entry.position(entry.position() + length);
+            return true;
+        } catch (BufferUnderflowException | IllegalArgumentException other) {
+            return false;
+        }
     }
 
     /** Reads the head of an entry, and leaves the excerpts in the buffer. Null if the entry has another form. */

@@ -1,6 +1,5 @@
 package dev.tidemark.archive.shared;
 
-import dev.tidemark.archive.shared.SharedWriter.Change;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -22,7 +21,7 @@ public final class QueueSuccession {
         this.queue = queue;
         if (queue.entries() != null && queue.log().end() > 0) {
             queue.rows.copiedThrough = queue.log().end();
-            queue.writer().now(new Change("", 0, none -> Head.of(Head.Kind.MARK), null));
+            queue.writer().now(Change.of(Head.of(Head.Kind.MARK)));
         }
     }
 

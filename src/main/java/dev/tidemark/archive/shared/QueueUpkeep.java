@@ -1,9 +1,9 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.shared.SharedWriter.Change;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -22,28 +22,30 @@ final class QueueUpkeep {
     /** On a full disk, a compaction is worth it for this part of a file. */
     private static final int FILE_PART = 16;
 
+    private final SharedQueue queue;
     private final SharedLog log;
     private final Rows rows;
     private final SharedWriter writer;
-    private final SharedQueue.Options options;
+    private final QueueOptions options;
     private final LongSupplier wallMs;
 
-    /** Streams that have a folder, and still an entry. */
+    /** Direct streams that still have a row. */
     final Set<Row> moved = ConcurrentHashMap.newKeySet();
     /** The last entry of the newest compaction. */
     volatile long compactedThrough;
 
-    // Guarded by the writer's lock.
+    /** Of the one thread that tends the queue. */
     private @Nullable Compaction compaction;
     /** True if memory knows more than the files. */
-    boolean needsCompaction;
+    volatile boolean needsCompaction;
 
-    QueueUpkeep(SharedLog log, Rows rows, SharedWriter writer, SharedQueue.Options options, LongSupplier wallMs) {
-        this.log = log;
-        this.rows = rows;
-        this.writer = writer;
+    QueueUpkeep(SharedQueue queue, QueueOptions options) {
+        this.queue = queue;
         this.options = options;
-        this.wallMs = wallMs;
+        log = queue.log();
+        rows = queue.rows;
+        writer = queue.writer();
+        wallMs = queue::wallMs;
     }
 
     /** See {@link SharedQueue#completeIndex}. */
@@ -51,7 +53,7 @@ final class QueueUpkeep {
         try {
             while (log.indexed() < log.end()) {
                 long before = log.indexed();
-                needsCompaction |= !log.extendIndex();
+                extendIndex();
                 if (log.indexed() == before) {
                     return;
                 }
@@ -63,15 +65,23 @@ final class QueueUpkeep {
 
     /** See {@link SharedQueue#tend}. */
     boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
-        writer.writing.lock();
-        try {
+        boolean isDue = writer.locked(() -> {
             dropMoved(copied);
-            if (log.indexed() < log.end()) {
-                needsCompaction |= !log.extendIndex();
+            extendIndex();
+            if (rows.hasBuried) {
+                // The events of a deleted stream go on time, also if Redis is away and its tombstone stays.
+                rows.hasBuried = false;
+                rows.removedMs = Math.min(rows.removedMs, wallMs.getAsLong());
             }
-            return compact(queueCopied.ms(), spareBytes) || log.indexed() < log.end() - 1_000;
-        } finally {
-            writer.writing.unlock();
+            return compaction != null || beginCompaction(spareBytes);
+        });
+        boolean goesOn = isDue && compact(queueCopied.ms(), spareBytes);
+        return goesOn || log.indexed() < log.end() - 1_000;
+    }
+
+    private void extendIndex() {
+        if (log.indexed() < log.end() && !log.extendIndex()) {
+            needsCompaction = true;
         }
     }
 
@@ -80,38 +90,37 @@ final class QueueUpkeep {
         writer.first(moved.stream()
                 .filter(row -> !copied.apply(row.head().id())
                         .isBefore(Summary.decode(row.summary).last()))
-                .map(row -> new Change(
-                        row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong()), null))
+                .map(row -> Change.of(
+                        row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong())))
                 .toList());
     }
 
+    /** True if one was due. */
+    private boolean beginCompaction(long spareBytes) {
+        long removedMs = rows.removedMs;
+        // A clock that was set back must not put an erasure off.
+        boolean erases =
+                removedMs != Long.MAX_VALUE && Math.abs(wallMs.getAsLong() - removedMs) >= options.erasesMs() / 4;
+        long outdatedBytes = rows.writtenBytes - rows.liveBytes;
+        boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
+        boolean halfOutdated = outdatedBytes >= Math.max(rows.liveBytes, options.fileBytes());
+        if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
+            return false;
+        }
+        compaction = new Compaction(queue);
+        needsCompaction = false;
+        return true;
+    }
+
     private boolean compact(long copied, long spareBytes) {
-        Compaction running = compaction;
-        if (rows.hasBuried) {
-            // The events of a deleted stream go on time, also if Redis is away and its tombstone stays.
-            rows.hasBuried = false;
-            rows.removedMs = Math.min(rows.removedMs, wallMs.getAsLong());
-        }
-        if (running == null) {
-            long removedMs = rows.removedMs;
-            // A clock that was set back must not put an erasure off.
-            boolean erases = removedMs != Long.MAX_VALUE
-                    && Math.abs(wallMs.getAsLong() - removedMs) >= options.eraseWithinMs() / 4;
-            long outdatedBytes = rows.writtenBytes - rows.liveBytes;
-            boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
-            boolean halfOutdated = outdatedBytes >= Math.max(rows.liveBytes, options.fileBytes());
-            if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
-                return false;
-            }
-            running = new Compaction(log, rows, writer);
-            compaction = running;
-            needsCompaction = false;
-        }
+        Compaction running = Objects.requireNonNull(compaction);
         boolean more = running.step(copied, spareBytes < SHORT_BYTES);
         compactedThrough = Math.max(compactedThrough, running.end);
         if (running.isDone()) {
-            needsCompaction |= !running.isComplete;
             compaction = null;
+            if (!running.isComplete) {
+                needsCompaction = true;
+            }
         }
         return more;
     }

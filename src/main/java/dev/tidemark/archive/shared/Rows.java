@@ -7,12 +7,15 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of the shared queue, as its entries tell them. One thread at a time applies entries; any thread reads. */
 final class Rows {
     /** Most attributes that are kept parsed. */
     private static final int PARSED_MAX = 1_000;
+    /** Entries other than pieces that make the queue's upload due at once. Their streams may be waiting to become idle. */
+    private static final int ENTRIES_DUE = 1_000;
 
     final RowsByName byName = new RowsByName();
     /** By generation, because another stream may have the name by now. */
@@ -28,12 +31,16 @@ final class Rows {
     /** The tier has the entries up to here, as far as anybody has asked. */
     volatile long copiedThrough;
 
-    /** The newest entry that has created, changed or deleted a stream. */
-    volatile long recordedThrough;
+    /** The tier should get the entries up to here at once: they tell which streams there are, or are many. */
+    volatile long awaitedThrough;
+    /** Sum of {@link Row#folderBytes}. */
+    final AtomicLong folderBytes = new AtomicLong();
 
     // Of the thread that applies entries.
     /** Interned. Most entries have the attributes of the one before. */
     private String lastAttributes = "";
+
+    private int wholeEntries;
     /** True if a stream has got a tombstone since somebody has looked. */
     boolean hasBuried;
 
@@ -52,7 +59,7 @@ final class Rows {
             case GONE -> {
                 remove(find(head.name(), head.generation()));
                 removedMs = Math.min(removedMs, head.timeMs());
-                recordedThrough = entry;
+                awaitedThrough = entry;
             }
             case DOUBT -> doubtedThrough = Math.max(doubtedThrough, entry);
             case MARK -> {}
@@ -65,15 +72,28 @@ final class Rows {
         Head before = known == null ? null : known.head();
         long weight = head.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
-        writtenBytes += weight;
+        Summary summary = Summary.decode(head.summary());
+        Summary.Parts parts = summary.parts();
+        // A piece counts as outdated at once, so that a join comes when the pieces outweigh the bodies.
+        long pieceBytes = parts.newestPiece() != entry
+                ? 0
+                : parts.pieceBytes() - Summary.decode(row.summary).parts().pieceBytes();
+        writtenBytes += weight - (parts.body() == entry ? 0 : parts.bodyBytes()) + Math.max(0, pieceBytes);
+        long folderBefore = Math.max(0, row.folderBytes);
+        wholeEntries += parts.newestPiece() == entry ? 0 : 1;
+        if (wholeEntries >= ENTRIES_DUE) {
+            wholeEntries = 0;
+            awaitedThrough = entry;
+        }
         if (before == null || !before.hasRecordOf(head)) {
-            recordedThrough = entry;
+            awaitedThrough = entry;
             hasBuried |= head.kind() == Head.Kind.TOMBSTONE;
         }
         if (!lastAttributes.equals(head.attributes())) {
             lastAttributes = head.attributes().intern();
         }
-        row.take(entry, head, lastAttributes, copiedThrough);
+        row.take(entry, head, summary, lastAttributes, copiedThrough);
+        folderBytes.addAndGet(Math.max(0, row.folderBytes) - folderBefore);
         if (head.kind() == Head.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
             byName.remove(row);
@@ -86,6 +106,7 @@ final class Rows {
     private void remove(@Nullable Row row) {
         if (row != null) {
             liveBytes -= row.head().weight();
+            folderBytes.addAndGet(-Math.max(0, row.folderBytes));
             row.kind = Head.Kind.GONE;
             byName.remove(row);
             tombstones.remove(row.generation, row);

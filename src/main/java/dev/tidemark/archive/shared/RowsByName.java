@@ -1,6 +1,7 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * reads the queue without it. One thread at a time changes the rows, and another may sort them meanwhile; any thread reads.
  */
 final class RowsByName {
+    /** Journals are always kept in order, because groups need them right after a start. */
+    private static final String JOURNALS = StreamName.journalPrefix("");
+
     private final Map<String, Row> byHash = new ConcurrentHashMap<>();
     private final ConcurrentSkipListMap<String, Row> inOrder = new ConcurrentSkipListMap<>();
 
@@ -37,10 +41,14 @@ final class RowsByName {
     @Nullable
     Row put(Row row) {
         Row before = byHash.put(row.name, row);
-        if (keepsOrder) {
+        if (keepsOrder || isJournal(row.name)) {
             inOrder.put(row.name, row);
         }
         return before;
+    }
+
+    private static boolean isJournal(String name) {
+        return name.startsWith(JOURNALS);
     }
 
     /** Does nothing if another row has the name by now. */
@@ -67,9 +75,9 @@ final class RowsByName {
         isSorted = true;
     }
 
-    /** @throws Problem until the rows are sorted */
+    /** @throws Problem until the rows are sorted, unless the name is that of a journal. Then the names after the journals may be missing */
     Iterator<String> namesFrom(String first) {
-        if (!isSorted) {
+        if (!isSorted && !isJournal(first)) {
             throw Problem.unavailable(
                     Problem.Stored.NO,
                     "the " + byHash.size()

@@ -19,7 +19,6 @@ import dev.tidemark.event.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +26,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The shared queue in a data directory: finds or makes its two folders, and gives streams theirs. All calls block. */
-public final class SharedFiles implements SharedQueue.Folders {
+public final class SharedFiles implements Folders {
     /** Name of the file in the data directory that tells that there is a shared queue. The archive may lie on another disk. */
     static final String NEEDED = "needs-shared-queue";
+
+    /** Name of the file that tells that a data directory began with a release that knows format 8. */
+    public static final String NEW_DATA = "new-data";
 
     /** The settings of both folders. */
     public static final Map<Setting, Object> SETTINGS =
@@ -38,7 +40,7 @@ public final class SharedFiles implements SharedQueue.Folders {
     /**
      * The result of a start.
      *
-     * @param own the records of the queue's entries and of its index; empty if there is no queue
+     * @param own the records of the queue's entries and of its index, which may not be on disk yet; empty if there will be no queue
      */
     public record Opened(SharedQueue queue, List<StreamRecord> own) {}
 
@@ -59,50 +61,86 @@ public final class SharedFiles implements SharedQueue.Folders {
      * @param ofNew the generation of a queue that is made now
      * @throws IllegalStateException if the directory had a queue, and that isn't there
      */
-    public Opened open(Collection<StreamRecord> found, Generation ofNew, SharedQueue.Options options, Executor worker)
+    public Opened open(Collection<StreamRecord> found, Generation ofNew, QueueOptions wanted, Executor worker)
             throws IOException {
-        StreamRecord entries = named(found, StreamName.SHARED_QUEUE);
+        StreamRecord there = named(found, StreamName.SHARED_QUEUE);
         Path needed = data.path().resolve(NEEDED);
-        if (entries == null && Files.exists(needed)) {
+        if (there == null && Files.exists(needed)) {
             throw new IllegalStateException("the shared queue, which has the young streams, isn't in " + data.archive()
                     + ": perhaps its disk isn't mounted. Put it back. If nobody needs these streams any more, remove "
                     + needed);
         }
-        if (entries == null && options.bytesMax() == 0) {
-            return new Opened(SharedQueue.none(), List.of());
+        boolean hasPieces = there != null && there.storedFormat() >= StoredFormat.PIECES;
+        QueueOptions options = hasPieces || Files.exists(data.path().resolve(NEW_DATA)) ? wanted.forNewData() : wanted;
+        if (there == null && options.bytesMax() == 0) {
+            return new Opened(SharedQueue.none(this, options), List.of());
         }
-        data.mark(StoredFormat.SHARED_QUEUE);
-        if (entries == null) {
-            entries = create(StreamName.SHARED_QUEUE, ofNew);
-        }
+        StreamRecord entries = there == null ? draft(StreamName.SHARED_QUEUE, ofNew) : there;
         Generation generation = entries.id().generation();
-        StreamRecord index = named(found, StreamName.SHARED_INDEX);
-        if (index != null && !index.id().generation().equals(generation)) {
-            records.remove(index.id());
-            index = null;
+        StreamRecord oldIndex = named(found, StreamName.SHARED_INDEX);
+        if (oldIndex != null && !oldIndex.id().generation().equals(generation)) {
+            records.remove(oldIndex.id());
+            oldIndex = null;
         }
-        index = index == null ? create(StreamName.SHARED_INDEX, generation) : index;
+        StreamRecord index = oldIndex == null ? draft(StreamName.SHARED_INDEX, generation) : oldIndex;
+        SharedQueue queue = SharedQueue.over(
+                generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
+        if (there == null && options.isAuto()) {
+            queue.sortNames();
+            return new Opened(queue, List.of(entries, index));
+        }
+        data.mark(entries.storedFormat());
+        if (there == null) {
+            records.create(entries);
+        }
+        if (oldIndex == null) {
+            records.create(index);
+        }
+        load(queue, entries, index);
+        queue.admit(true);
+        if (hasPieces) {
+            queue.beginPieces();
+        }
+        return new Opened(queue, List.of(entries, index));
+    }
+
+    private void load(SharedQueue queue, StreamRecord entries, StreamRecord index) throws IOException {
+        Path needed = data.path().resolve(NEEDED);
         if (!Files.exists(needed)) {
             Disk.replace(needed, "Young streams lie in the shared queue, in the archive.\n", true);
         }
         archives.stream(entries).wasForcedThrough(archives.stream(index).end().watermark());
         ReservationFile.Reservation reserved = data.reservation().read();
-        SharedQueue queue = SharedQueue.open(
-                generation,
-                reserved == null ? 0 : reserved.highMs(),
-                archives.stream(entries),
-                archives.stream(index),
-                this,
-                options,
-                worker,
-                archives::wallMs);
-        return new Opened(queue, List.of(entries, index));
+        queue.load(reserved == null ? 0 : reserved.highMs());
+    }
+
+    /**
+     * Notes format 8 in the queue's record, and makes the queue if it doesn't exist. The tier gets its mark from that record.
+     *
+     * @param own see {@link Opened}
+     */
+    public void beginPieces(SharedQueue queue, List<StreamRecord> own) {
+        try {
+            data.mark(StoredFormat.PIECES);
+            records.create(own.get(0).withEventsFormat(StoredFormat.PIECES));
+            if (!queue.exists()) {
+                records.create(own.get(1));
+                load(queue, own.get(0), own.get(1));
+            }
+        } catch (IOException e) {
+            throw Disk.failed("the shared queue can't be made", e);
+        }
+    }
+
+    /** Lets the default of {@code archive.young_bytes} be {@code auto} in a data directory, which no earlier release has used. */
+    public static void markNew(DataDirectory data) throws IOException {
+        Disk.replace(
+                data.path().resolve(NEW_DATA), "In this directory, archive.young_bytes is auto by default.\n", true);
     }
 
     /** Reads the queue of a directory that no server uses. */
     public SharedQueue openIfThere(Collection<StreamRecord> found) throws IOException {
-        return open(found, new Generation(1), new SharedQueue.Options(0, Long.MAX_VALUE, 0), Runnable::run)
-                .queue();
+        return open(found, new Generation(1), QueueOptions.NONE, Runnable::run).queue();
     }
 
     /** Removes the damaged files that were put aside in one of the queue's folders, if they are older than its first entry. */
@@ -124,26 +162,43 @@ public final class SharedFiles implements SharedQueue.Folders {
                 .orElse(null);
     }
 
-    private StreamRecord create(StreamName name, Generation generation) {
-        StreamRecord record = new StreamRecord(new StreamId(name, generation), SETTINGS, archives.wallMs(), false);
-        records.create(record);
-        return record;
+    private StreamRecord draft(StreamName name, Generation generation) {
+        return new StreamRecord(new StreamId(name, generation), SETTINGS, archives.wallMs(), false);
     }
 
-    /** The listing without the queue's own folders, and without folders that the queue contradicts. The tombstones of young streams are among the unfinished ones. */
-    public StreamRecords.Listing without(StreamRecords.Listing found, SharedQueue queue) {
-        List<StreamRecord> streams = new ArrayList<>();
-        List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
-        for (StreamRecord folder : found.streams()) {
-            StreamRecord counts =
-                    folder.id().name().isShared() ? null : queue.meet(folder, () -> archives.stream(folder));
-            if (counts != null) {
-                (counts.deleted() ? unfinished : streams).add(counts);
+    @Override
+    public void extend(StreamRecord record, byte[] excerpts) {
+        ArchiveRebuild folder = ArchiveRebuild.continuing(archives, record);
+        folder.take(excerpts);
+        folder.publish();
+    }
+
+    @Override
+    public ArchiveAppender of(StreamRecord record) {
+        return archives.stream(record);
+    }
+
+    @Override
+    public @Nullable ArchiveAppender find(StreamId stream) {
+        return archives.find(stream);
+    }
+
+    @Override
+    public StreamRecord record(StreamId stream) {
+        try {
+            StreamRecord record = StreamRecords.read(Archive.folderOf(data.archive(), stream));
+            if (record == null) {
+                throw new IOException("there is no " + StreamRecords.FILE);
             }
+            return record;
+        } catch (IOException e) {
+            throw Disk.failed("the record of " + stream + " can't be read", e);
         }
-        unfinished.forEach(folder -> queue.meetDeleted(folder.id()));
-        unfinished.addAll(queue.tombstones());
-        return new StreamRecords.Listing(streams, unfinished, found.absent(), found.bad());
+    }
+
+    @Override
+    public void put(StreamRecord record) {
+        records.create(record);
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,8 @@ final class SharedLog {
     private long given;
     /** The highest number that was written. */
     private long written;
+    /** The end of the newest loss of files that later entries follow. */
+    private volatile long lostThrough;
 
     /** @param fileBytes size of a file and its index from which the next file begins */
     SharedLog(Generation generation, ArchiveAppender entries, ArchiveAppender index, long fileBytes) {
@@ -109,6 +112,14 @@ final class SharedLog {
     long beforeFileOf(long entry) {
         long last = RollFiles.HOURLY.startMs(RollFiles.HOURLY.cycleOf(at(entry))) - 1;
         return last < entries.earliest().ms() ? 0 : last;
+    }
+
+    /** The last number of the oldest file that has entries above a number; {@link Long#MAX_VALUE} if there is none. */
+    long endOfFileAfter(long entry) {
+        Chunk next = entries.read(at(entry), Position.MAX, 1, 1).events();
+        return next.count() == 0
+                ? Long.MAX_VALUE
+                : RollFiles.HOURLY.last(RollFiles.HOURLY.cycleOf(next.first())).ms();
     }
 
     // ---- reading
@@ -205,8 +216,35 @@ final class SharedLog {
         return page.more() ? done : limit;
     }
 
+    /** The excerpts in some entries, without those that are damaged or gone. Neighbours share one read. Any thread. */
+    Map<Long, byte[]> excerpts(long[] rising) {
+        Map<Long, byte[]> found = new HashMap<>();
+        for (int next = 0; next < rising.length; ) {
+            long first = rising[next];
+            List<PayloadRead.Payload> block = entries instanceof ArchiveCopy.Source files
+                    ? files.read(
+                            List::of, lease -> PayloadRead.of(lease, at(first).previous(), Position.MAX, 1, 1))
+                    : List.of();
+            int from = next;
+            for (PayloadRead.Payload entry : block) {
+                if (next < rising.length && entry.id().ms() == rising[next]) {
+                    byte[] excerpts = Head.skip(entry.bytes()) ? rest(entry.bytes()) : null;
+                    found.compute(rising[next++], (same, none) -> excerpts);
+                }
+            }
+            if (next == from) {
+                found.compute(rising[next++], (same, none) -> excerptsWithGaps(first));
+            }
+        }
+        return found;
+    }
+
     /** The excerpts in an entry; null if that is damaged or gone. Any thread. */
     byte @Nullable [] excerpts(long entry) {
+        return excerpts(new long[] {entry}).get(entry);
+    }
+
+    private byte @Nullable [] excerptsWithGaps(long entry) {
         Chunk events = entries.read(at(entry).previous(), at(entry), 1, 1).events();
         if (events.count() == 0) {
             return null;
@@ -224,6 +262,11 @@ final class SharedLog {
     /** Makes sure that the files are those that were written, and gives their {@link #end}. Any thread. */
     long prove() {
         return entries.prove().ms();
+    }
+
+    /** True if the last proofs leave it open whether an entry is there. No I/O; any thread. */
+    boolean mayLack(long entry) {
+        return entry > end() || (entry > 0 && entry <= lostThrough);
     }
 
     // ---- writing
@@ -263,6 +306,7 @@ final class SharedLog {
         long ordinal = entries.lastOrdinal(0);
         if (end < written) {
             // Files were lost. A start without the index must know that.
+            lostThrough = written;
             ordinal++;
             entries.appendMissing(0, new OrdinalRange(ordinal, ordinal), true, at(end), at(written));
         }

@@ -2,9 +2,7 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
-import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.archive.shared.SharedWriter.Change;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.EventId;
@@ -17,24 +15,26 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CheckedClock;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue that young streams share, with their records and their archives. A stream costs no file here, and many changes share one force.
- * Memory holds a {@link Row} for each stream.
- *
- * <p>A stream that grows <b>moves</b> to a folder. Its entry stays until the tier has the folder too. A start that finds both takes the folder,
- * and writes that anew if it has less than the entry.
+ * The queue that young streams share, with their records and the recent parts of their archives. A stream costs no file here, and many changes
+ * share one force. Memory holds a {@link Row} for each stream. {@link YoungArchive} joins that with the stream's folder, and {@link Moves}
+ * change which events lie where.
  *
  * <p>Any thread. Futures complete on any thread, once the change is forced.
  */
@@ -42,95 +42,95 @@ public final class SharedQueue implements YoungStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SharedQueue.class);
     /** Name of the file that has the note of an adopted stream, once that has a folder. */
     public static final String NOTE_FILE = "key.json";
-    /** No entry has more excerpts than this. */
+    /** A stream with a larger recent part becomes direct. */
     static final int BYTES_CEILING = 1 << 20;
     /** A start doesn't wait until more streams than these are sorted. */
     private static final int SORTED_AT_START_MAX = 20_000;
 
-    /**
-     * The limits of a queue.
-     *
-     * @param bytesMax a stream with a larger archive moves; 0 if every new stream gets a folder
-     * @param eraseWithinMs how soon the bytes of a removed stream are gone
-     * @param fileBytes size of a file; a compaction for space waits until so much is outdated
-     * @param isOurs false for the streams of other shards. A cluster that was a single server begins with that server's whole queue in each shard
-     */
-    public record Options(long bytesMax, long eraseWithinMs, long fileBytes, Predicate<StreamName> isOurs) {
-        public Options(long bytesMax, long eraseWithinMs, long fileBytes) {
-            this(bytesMax, eraseWithinMs, fileBytes, name -> true);
-        }
-    }
-
-    /** Gives streams their folders. Blocks. */
-    public interface Folders {
-        /** Writes and forces a folder, in the place of one that may be there. After a failure there is none. */
-        ArchiveAppender write(StreamRecord record, String note, byte[] excerpts);
-    }
-
     final Rows rows = new Rows();
+    final Moves moves = new Moves(this);
+    final Folders folders;
     private final @Nullable SharedLog log;
     private final @Nullable SharedWriter writer;
-    private final Folders folders;
-    private final Options options;
+    private final QueueOptions options;
+    private final Executor worker;
     private final LongSupplier wallMs;
     private final @Nullable QueueUpkeep upkeep;
-
-    private volatile Function<StreamId, Runnable> onMove = stream -> () -> {};
-
-    private volatile boolean isAdmitted = true;
+    private volatile QueueHost host = QueueHost.NONE;
+    private volatile boolean exists;
+    private volatile boolean isAdmitted;
+    private volatile boolean hasPieces;
+    /** True if the disk may have the first entry of a stream that is still direct. */
+    private volatile boolean hasFailedEntry;
 
     private SharedQueue(
-            @Nullable SharedLog log, Folders folders, Options options, Executor worker, LongSupplier wallMs) {
+            @Nullable SharedLog log, Folders folders, QueueOptions options, Executor worker, LongSupplier wallMs) {
         this.log = log;
         this.folders = folders;
         this.options = options;
+        this.worker = worker;
         this.wallMs = wallMs;
         writer = log == null ? null : new SharedWriter(log, rows, worker);
-        upkeep = log == null ? null : new QueueUpkeep(log, rows, writer(), options, wallMs);
+        upkeep = log == null ? null : new QueueUpkeep(this, options);
     }
 
     /** Stands for the queue where there is none. It takes no stream. */
-    public static SharedQueue none() {
-        Folders never = (record, note, excerpts) -> {
-            throw new IllegalStateException("there is no shared queue");
-        };
-        SharedQueue none = new SharedQueue(null, never, new Options(0, Long.MAX_VALUE, 0), Runnable::run, () -> 0);
+    public static SharedQueue none(Folders folders, QueueOptions options) {
+        SharedQueue none = new SharedQueue(null, folders, options, Runnable::run, () -> 0);
         none.sortNames();
         return none;
     }
 
     /**
-     * Reads a queue. Blocks.
+     * A queue that is empty and takes no stream until it is loaded and admitted. Its archives needn't be there yet.
      *
      * @param entries an archive that rolls hourly
      * @param index another one
      * @param worker writes for callers that don't block
-     * @param idsBelowMs earlier processes gave no id from this time on; ids may be ahead of the clock
      */
-    public static SharedQueue open(
+    public static SharedQueue over(
             Generation generation,
-            long idsBelowMs,
             ArchiveAppender entries,
             ArchiveAppender index,
             Folders folders,
-            Options options,
+            QueueOptions options,
             Executor worker,
             LongSupplier wallMs) {
-        SharedLog log = new SharedLog(generation, entries, index, options.fileBytes);
-        SharedQueue queue = new SharedQueue(log, folders, options, worker, wallMs);
-        log.load((entry, head, excerpts) -> {
-            if (head.name().isEmpty() || options.isOurs.test(new StreamName(head.name()))) {
-                queue.rows.apply(entry, head);
+        return new SharedQueue(
+                new SharedLog(generation, entries, index, options.fileBytes()), folders, options, worker, wallMs);
+    }
+
+    /**
+     * Reads the entries. Blocks; called once.
+     *
+     * @param idsBelowMs earlier processes gave no id from this time on; ids may be ahead of the clock
+     */
+    public void load(long idsBelowMs) {
+        log().load((entry, head, excerpts) -> {
+            if (head.name().isEmpty() || options.isOurs().test(new StreamName(head.name()))) {
+                rows.apply(entry, head);
             } else {
-                queue.upkeep().needsCompaction = true;
+                compactSoon();
             }
         });
-        queue.upkeep().needsCompaction |= log.isHalfPruned();
-        queue.doubt(idsBelowMs);
-        if (queue.rows.streams().size() <= SORTED_AT_START_MAX) {
-            queue.sortNames();
+        if (log().isHalfPruned()) {
+            compactSoon();
         }
-        return queue;
+        doubt(idsBelowMs);
+        if (rows.streams().size() <= SORTED_AT_START_MAX) {
+            sortNames();
+        }
+        exists = true;
+    }
+
+    /** False until the queue has its folders. */
+    public boolean exists() {
+        return exists;
+    }
+
+    /** Has the files brought up to what memory knows. */
+    void compactSoon() {
+        upkeep().needsCompaction = true;
     }
 
     /** Damage that the index doesn't explain may have taken later events of any stream that has no newer entry. */
@@ -148,8 +148,8 @@ public final class SharedQueue implements YoungStreams {
 
     /** Brings the index up to date, which may have been lost. Until then, a loss of the queue's end would go unnoticed. Blocks. */
     public void completeIndex() {
-        if (upkeep != null) {
-            upkeep.completeIndex();
+        if (exists) {
+            upkeep().completeIndex();
         }
     }
 
@@ -165,8 +165,26 @@ public final class SharedQueue implements YoungStreams {
         return Objects.requireNonNull(writer, "shared queue");
     }
 
+    public QueueOptions options() {
+        return options;
+    }
+
     long bytesMax() {
-        return options.bytesMax;
+        return options.bytesMax();
+    }
+
+    /** Set before anybody uses the streams. */
+    public void host(QueueHost shard) {
+        host = shard;
+    }
+
+    QueueHost host() {
+        return host;
+    }
+
+    /** @param pause runs a task on any thread, after the time in which folds gather for one force */
+    public void pauseRounds(Executor pause) {
+        writer().rounds = round -> pause.execute(() -> worker.execute(round));
     }
 
     long wallMs() {
@@ -184,13 +202,24 @@ public final class SharedQueue implements YoungStreams {
         return isAdmitted;
     }
 
-    /** True if a new stream begins here. Those with several stripes, with a window, and journals begin with a folder. */
+    /** Lets the queue write format 8, with which all places are marked by now. */
+    public void beginPieces() {
+        hasPieces = true;
+    }
+
+    /** True if folds write pieces, and streams keep their rows when they move. */
+    public boolean writesPieces() {
+        return hasPieces && bytesMax() > 0;
+    }
+
+    /** True if a new stream begins here. Those with several stripes, members or a window begin with a folder. */
     public boolean takes(StreamRecord record, StreamSettings settings) {
-        return options.bytesMax > 0
+        return bytesMax() > 0
                 && isAdmitted
                 && settings.arrivesInOrder()
                 && record.membership() == null
-                && !record.id().name().isJournal();
+                && (!record.id().name().isJournal() || hasPieces)
+                && (!record.id().generation().isAdopted() || !options.isAuto());
     }
 
     @Nullable
@@ -202,6 +231,52 @@ public final class SharedQueue implements YoungStreams {
     public boolean has(StreamId stream) {
         Row row = row(stream);
         return row != null && row.isYoung();
+    }
+
+    /** True if a young stream has a folder too. */
+    public boolean hasFolder(StreamId stream) {
+        Row row = row(stream);
+        return row != null && row.isYoung() && row.hasFolder();
+    }
+
+    /** The archive of a stream's folder; null if it isn't in memory, and no row names it. No I/O. */
+    public @Nullable ArchiveAppender findFolder(StreamId stream) {
+        ArchiveAppender found = folders.find(stream);
+        Row row = found == null ? row(stream) : null;
+        return row != null && row.isYoung() && row.hasFolder() ? folders.of(rows.record(row.head())) : found;
+    }
+
+    ArchiveAppender folder(StreamId stream) {
+        ArchiveAppender found = findFolder(stream);
+        if (found == null) {
+            throw deleted(stream);
+        }
+        return found;
+    }
+
+    /** The young streams that have a folder, each with the end that the folder has at least. */
+    public Map<StreamId, ArchiveCount> bases() {
+        Map<StreamId, ArchiveCount> bases = new LinkedHashMap<>();
+        for (Row row : rows.streams()) {
+            Base base = row.hasFolder() && row.isYoung()
+                    ? Summary.decode(row.summary).base()
+                    : null;
+            if (base != null) {
+                bases.put(row.id(), new ArchiveCount(base.last(), Map.of(0, base.count()), 0));
+            }
+        }
+        return bases;
+    }
+
+    /** Bytes of all folders, as their rows have them. */
+    public long folderBytes() {
+        return rows.folderBytes.get();
+    }
+
+    /** The part of those that belongs to one stream. */
+    public long folderBytes(StreamId stream) {
+        Row row = row(stream);
+        return row == null ? 0 : Math.max(0, row.folderBytes);
     }
 
     /** True if the queue has the tombstone of a stream without a folder. */
@@ -283,8 +358,18 @@ public final class SharedQueue implements YoungStreams {
             return null;
         }
         // Reads the summary before the kind; see Row.take.
-        YoungArchive archive = new YoungArchive(this, row, stream);
+        YoungArchive archive = new YoungArchive(this, stream, row, null);
         return row.kind == Head.Kind.STREAM ? archive : null;
+    }
+
+    /** The archive of a stream with a folder, which may have a row or get one. Cheap. */
+    public ArchiveAppender archive(StreamId stream, ArchiveAppender folder) {
+        return log == null ? folder : new YoungArchive(this, stream, null, folder);
+    }
+
+    /** Has the next fold of a young stream prove its folder, whose files aren't as they were. */
+    public void doubtFolder(StreamId stream) {
+        Optional.ofNullable(row(stream)).ifPresent(row -> row.isFolderDoubted = true);
     }
 
     /** The note of an adopted stream; empty if there is none. */
@@ -305,11 +390,18 @@ public final class SharedQueue implements YoungStreams {
      * The position up to which a copy of the queue has a stream, also one that is moving; {@link Position#ZERO} for others.
      *
      * @param copied the end of that copy
+     * @param hasFolder true if a folder's copy reaches a position. The recent part is worth nothing after a hole
      */
-    public Position copiedOf(StreamId stream, Position copied) {
+    public Position copiedOf(StreamId stream, Position copied, BiPredicate<StreamId, Position> hasFolder) {
         rows.copiedThrough = copied.ms();
         Row row = row(stream);
-        return row == null ? Position.ZERO : row.copied(copied.ms());
+        if (row == null) {
+            return Position.ZERO;
+        }
+        Position base = row.folderBytes < 0
+                ? Position.ZERO
+                : Summary.decode(row.summary).start().last;
+        return base.equals(Position.ZERO) || hasFolder.test(stream, base) ? row.copied(copied.ms()) : Position.ZERO;
     }
 
     /** True if a copy of the queue that ends there has the newest entry of a stream, and so its record and its losses too. */
@@ -322,6 +414,24 @@ public final class SharedQueue implements YoungStreams {
     public boolean isIndexed(StreamId stream) {
         Row row = row(stream);
         return row != null && row.entry <= log().indexed();
+    }
+
+    /** True if a young stream needs nothing from Redis or from its lane: the index has its newest entry, no loss is open, and no move. */
+    public boolean isSettled(StreamId stream) {
+        Row row = row(stream);
+        return row != null
+                && row.isYoung()
+                && isIndexed(stream)
+                && !hasLost(stream)
+                && !moves.isOpen(row, Summary.decode(row.summary));
+    }
+
+    /** The position up to which the folder of a young stream has events for certain; null if there is no folder. */
+    public @Nullable Position base(StreamId stream) {
+        Row row = row(stream);
+        return row == null || row.folderBytes < 0
+                ? null
+                : Summary.decode(row.summary).start().last;
     }
 
     // ---- changes
@@ -339,24 +449,44 @@ public final class SharedQueue implements YoungStreams {
     }
 
     /**
-     * Prepares a stream for a time without use.
+     * Prepares a stream for a time without use. A direct one gets a row if it may. Blocks; on the stream's lane.
      *
      * @param lostThrough end of a loss that no event follows, which the next opening must find again; {@link Position#ZERO} for none
      */
     public CompletableFuture<Void> rest(StreamId stream, Position lostThrough) {
+        ArchiveAppender folder = findFolder(stream);
+        if (folder != null && !has(stream)) {
+            moves.enter(stream, folder);
+        }
         Row row = row(stream);
-        if (row != null && Summary.decode(row.summary).provenOrdinal() == 0) {
+        if (row == null || !row.isYoung()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        new ArchiveParts(this, row, stream).checkEnd();
+        Summary now = Summary.decode(row.summary);
+        if (now.provenOrdinal() == 0) {
             row.watermark = null;
             row.forgetCopied(rows.copiedThrough);
         }
-        Summary now = row == null ? null : Summary.decode(row.summary);
-        if (now == null || now.finish() != null || !lostThrough.isAfter(now.provenThrough())) {
+        if (moves.isOpen(row, now)) {
+            moves.folded(row, now);
+        }
+        Base base = now.base();
+        Base.Size size = base == null || folder == null ? null : moves.size(stream, folder, now);
+        boolean doubts = now.end().finish() == null && lostThrough.isAfter(now.provenThrough());
+        if (!doubts && (base == null || size == null || size.equals(base.size()))) {
             return CompletableFuture.completedFuture(null);
         }
-        return change(stream, head -> {
-            Head before = living(head, stream);
-            return before.with(Summary.decode(before.summary()).doubted(lostThrough));
-        });
+        return writer().later(Change.ofSummary(row, before -> {
+            Base known = before.base();
+            Summary sized = known == null || size == null ? before : before.with(known.with(size));
+            return doubts ? sized.doubted(lostThrough) : sized;
+        }));
+    }
+
+    /** Notes that a stream is idle, so that its next use reads its newest part again. */
+    public void rested(StreamId stream) {
+        Optional.ofNullable(row(stream)).ifPresent(row -> row.isChecked = false);
     }
 
     /** Deletes a stream. Its tombstone stays until {@link #remove}. */
@@ -380,20 +510,19 @@ public final class SharedQueue implements YoungStreams {
     /** Removes the entry of a deleted stream, if there is one, before its folder's tombstone goes. Blocks. */
     public void removeWithFolder(StreamId stream) {
         if (row(stream) != null) {
-            writer().now(new Change(
+            writer().now(Change.of(
                     stream.name().value(),
                     stream.generation().number(),
-                    head -> head == null ? null : head.gone(wallMs()),
-                    null));
+                    head -> head == null ? null : head.gone(wallMs())));
         }
     }
 
-    /** Takes the tombstone of a folder that the start found. A kill may have kept that from the queue. */
-    void meetDeleted(StreamId folder) {
-        Row row = row(folder);
-        if (row != null) {
-            row.endedInFolder = true;
-            rows.apply(row.entry, row.head().tombstone());
+    /** Writes the tombstone that {@link #buryWithFolder} couldn't. Blocks. Comes before the tier loses the folder. */
+    public void finishBurying(StreamId stream) {
+        Row row = row(stream);
+        if (row != null && row.endedInFolder && (row.kind == Head.Kind.STREAM || row.lacksTombstone)) {
+            writer().now(Change.of(row.name, row.generation, head -> head == null ? null : head.tombstone()));
+            row.lacksTombstone = false;
         }
     }
 
@@ -406,7 +535,7 @@ public final class SharedQueue implements YoungStreams {
 
     private CompletableFuture<Void> change(StreamId stream, Function<@Nullable Head, @Nullable Head> next) {
         return writer().later(
-                        new Change(stream.name().value(), stream.generation().number(), next, null));
+                        Change.of(stream.name().value(), stream.generation().number(), next));
     }
 
     static Head living(@Nullable Head head, StreamId stream) {
@@ -423,87 +552,73 @@ public final class SharedQueue implements YoungStreams {
 
     // ---- moves; they block, and no other change of the stream may be asked for meanwhile
 
-    /** @param begins is asked before each move, and may refuse by an exception. Its result runs once the folder is there, before anybody uses that */
-    public void onMove(Function<StreamId, Runnable> begins) {
-        onMove = begins;
-    }
-
-    /** Gives a young stream a folder now. Does nothing for another stream. */
+    /** Makes a young stream direct now. Does nothing for another stream. */
     public void move(StreamId stream) {
         Row row = row(stream);
         if (row != null && row.isYoung()) {
-            move(row, excerpts(row));
+            moves.leave(row, new byte[0], UnaryOperator.identity());
         }
     }
 
-    private byte[] excerpts(Row row) {
-        long body = Summary.decode(row.summary).body();
-        byte[] excerpts = body == 0 ? new byte[0] : log().excerpts(body);
-        if (excerpts == null && body != Summary.decode(row.summary).body()) {
-            return excerpts(row);
-        }
-        if (excerpts == null) {
-            throw new ArchiveException(
-                    ArchiveException.Kind.DAMAGED,
-                    "the events of '" + row.name + "' in the shared queue can't be read");
-        }
-        return excerpts;
+    /** Looks for the moves that have waited for the tier. Any thread. */
+    public void lookAtMoves() {
+        moves.lookAtTier();
     }
 
-    void move(Row row, byte[] excerpts) {
-        writer().flush();
-        Head head = living(row.head(), row.head().id());
-        Runnable ends = onMove.apply(head.id());
-        ArchiveAppender folder = folders.write(rows.record(head), head.note(), excerpts);
-        ends.run();
-        moved(row, folder);
+    /** Takes a stream for {@link #tend(StreamId)}; null if none is due. Any thread; doesn't block. */
+    public @Nullable StreamId takeDueMove() {
+        for (Row row = moves.takeDue(); row != null; row = moves.takeDue()) {
+            if (row.isYoung()) {
+                return row.id();
+            }
+        }
+        return null;
     }
 
-    private void moved(Row row, ArchiveAppender folder) {
-        row.folder = folder;
+    /** Moves a stream's recent part or raises its base, if that is due. */
+    public void tend(StreamId stream) {
+        Optional.ofNullable(row(stream)).ifPresent(moves::tend);
+    }
+
+    void becomeDirect(Row row) {
+        row.isDirect = true;
         upkeep().moved.add(row);
     }
 
-    /**
-     * Decides between a folder that the start found and an entry of the same name. Both are there after a kill during a move, and in a copy
-     * from the tier.
-     *
-     * @param archive gives the folder's archive
-     * @return the record that counts for the folder now, a tombstone if a newer stream has the name; null if there is no folder any more
-     */
-    public @Nullable StreamRecord meet(StreamRecord folder, Supplier<ArchiveAppender> archive) {
-        if (hasTombstone(folder.id())) {
-            return folder.tombstone();
-        }
-        Row row = rows.find(folder.id().name().value());
-        if (row == null) {
-            return folder;
-        }
-        Head head = row.head();
-        StreamRecord young = rows.record(head);
-        if (!young.id().equals(folder.id())) {
-            if (young.createdMs() > folder.createdMs()) {
-                return folder.tombstone();
-            }
-            rows.apply(row.entry, head.tombstone());
-            return folder;
-        }
-        Summary summary = Summary.decode(head.summary());
-        ArchiveCount end = archive.get().end();
-        boolean isWhole = !end.watermark().isBefore(summary.last())
-                && end.lastOrdinal(0) >= summary.count().lastOrdinal();
-        byte[] excerpts = summary.body() == 0 ? new byte[0] : log().excerpts(summary.body());
-        if ((isWhole && folder.revision() >= young.revision()) || excerpts == null) {
-            moved(row, archive.get());
-            return folder;
-        }
-        StreamRecord newer = folder.revision() > young.revision() ? folder : young;
+    /** Writes the entry with which a direct stream becomes young. */
+    void enter(StreamId stream, Function<@Nullable Head, @Nullable Head> head) {
+        Row old = row(stream);
+        // The row of an earlier time must not be dropped between the entry and the end of this call.
+        boolean wasWaiting = old != null && writer().locked(() -> upkeep().moved.remove(old));
         try {
-            moved(row, folders.write(newer, head.note(), excerpts));
-            return newer;
-        } catch (ArchiveException e) {
-            LOG.warn("{} stays in the shared queue: {}", young.id(), e.getMessage());
-            return null;
+            writer().now(Change.of(stream.name().value(), stream.generation().number(), head));
+        } catch (RuntimeException failure) {
+            hasFailedEntry = true;
+            if (old != null && wasWaiting) {
+                upkeep().moved.add(old);
+            }
+            throw failure;
+        }
+        Objects.requireNonNull(row(stream)).isDirect = false;
+    }
+
+    /** Comes before a direct stream's folder grows. A start would take the entry of a failed {@link #enter} for the stream's end. */
+    void dropFailedEntries() {
+        if (hasFailedEntry) {
+            writer().writing.lock();
+            try {
+                prove();
+                hasFailedEntry = false;
+            } finally {
+                writer().writing.unlock();
+            }
+        }
+    }
+
+    /** Notes that retention has removed events which outdated entries may still have. */
+    void pruned() {
+        if (hasPieces && writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
+            var unused = writer().later(Change.of(Head.of(Head.Kind.MARK).gone(wallMs())));
         }
     }
 
@@ -511,7 +626,7 @@ public final class SharedQueue implements YoungStreams {
 
     /** The archive that has the entries; null if there is no queue. */
     public @Nullable ArchiveReader entries() {
-        return log == null ? null : log.entries();
+        return exists ? log().entries() : null;
     }
 
     /** The entries up to here are outdated, also in a copy. */
@@ -524,7 +639,7 @@ public final class SharedQueue implements YoungStreams {
      * there are.
      */
     public Position awaited() {
-        return SharedLog.at(Math.max(upkeep == null ? 0 : upkeep.compactedThrough, rows.recordedThrough));
+        return SharedLog.at(Math.max(upkeep == null ? 0 : upkeep.compactedThrough, rows.awaitedThrough));
     }
 
     /** Finds out whether files were lost. Blocks. */
@@ -534,17 +649,17 @@ public final class SharedQueue implements YoungStreams {
 
     /** Bytes on disk. */
     public long bytes() {
-        return log == null ? 0 : log.bytes();
+        return exists ? log().bytes() : 0;
     }
 
     /**
-     * Does a bounded part of what the queue does by itself: extends the index, drops the entries of streams that have moved, compacts. Blocks.
+     * Does a bounded part of what the queue does by itself: extends the index, drops the rows of direct streams, compacts. Blocks.
      *
      * @param copied gives the position up to which the tier has a folder, and the queue itself; {@link Position#MAX} if nothing waits for it
      * @param spareBytes room on the disk beyond that which appends and folds need; negative if some is lacking
      * @return true if there is more to do at once
      */
     public boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
-        return upkeep != null && upkeep.tend(copied, queueCopied, spareBytes);
+        return exists && upkeep().tend(copied, queueCopied, spareBytes);
     }
 }

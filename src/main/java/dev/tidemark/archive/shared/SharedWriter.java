@@ -1,12 +1,17 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.data.DiskReserve;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -14,6 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,30 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class SharedWriter {
     private static final int ROUND_ENTRIES = 4_096;
     private static final int ROUND_BYTES = 4 << 20;
+    /** Bytes of folds that may wait for their round. */
+    private static final int FOLDS_BYTES_MAX = 16 << 20;
+
     private static final byte[] NO_EXCERPTS = new byte[0];
-
-    /**
-     * A change of one stream.
-     *
-     * @param next gets the stream's head, or null if it has none; gives the next one, or null if nothing is to be written
-     * @param excerpts the stream's whole archive; null if that stays where it is
-     */
-    @SuppressWarnings("ArrayRecordComponent") // nobody compares changes
-    record Change(
-            String name,
-            long generation,
-            Function<@Nullable Head, @Nullable Head> next,
-            byte @Nullable [] excerpts,
-            CompletableFuture<Void> done) {
-
-        Change(
-                String name,
-                long generation,
-                Function<@Nullable Head, @Nullable Head> next,
-                byte @Nullable [] excerpts) {
-            this(name, generation, next, excerpts, new CompletableFuture<>());
-        }
-    }
 
     /** Held while the log is written. Fair, so that a compaction's steps let others in between. */
     final ReentrantLock writing = new ReentrantLock(true);
@@ -57,11 +43,20 @@ final class SharedWriter {
     private final Queue<Change> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean asked = new AtomicBoolean();
 
+    /** The folds that wait for the next round. Guarded by itself, like the next two fields. */
+    private final Set<Change> folds = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    private long foldBytes;
+    private boolean isRoundAsked;
+    /** Runs a round on a worker, after the pause in which folds gather. */
+    volatile Executor rounds;
+
     /** @param worker flushes for callers that don't block */
     SharedWriter(SharedLog log, Rows rows, Executor worker) {
         this.log = log;
         this.rows = rows;
         this.worker = worker;
+        rounds = worker;
     }
 
     /** Has a change written soon. Changes are written in the order of these calls. */
@@ -73,14 +68,74 @@ final class SharedWriter {
                 flush();
             });
         }
-        return change.done;
+        return change.done();
+    }
+
+    /** Has a fold written with the next round. Blocks only if very much waits. */
+    ArchiveAppender.Force inNextRound(Change fold) {
+        boolean isFull;
+        boolean asks;
+        synchronized (folds) {
+            folds.add(fold);
+            foldBytes += fold.bytes();
+            isFull = foldBytes > FOLDS_BYTES_MAX;
+            asks = !isRoundAsked;
+            isRoundAsked = true;
+        }
+        if (asks) {
+            rounds.execute(() -> {
+                synchronized (folds) {
+                    isRoundAsked = false;
+                }
+                writeFolds();
+            });
+        }
+        if (isFull) {
+            writeFolds();
+        }
+        return new ArchiveAppender.Force(fold.done(), () -> hurry(fold));
+    }
+
+    private void hurry(Change fold) {
+        synchronized (folds) {
+            if (!folds.remove(fold)) {
+                return;
+            }
+            foldBytes -= fold.bytes();
+        }
+        var unused = later(fold);
+    }
+
+    /** The order of generations makes the pieces that a join reads together neighbours. */
+    private void writeFolds() {
+        List<Change> round;
+        synchronized (folds) {
+            round = new ArrayList<>(folds);
+            folds.clear();
+            foldBytes = 0;
+        }
+        if (!round.isEmpty()) {
+            round.sort(Comparator.comparingLong(Change::generation));
+            waiting.addAll(round);
+            flush();
+        }
+    }
+
+    /** Runs a step while nothing is written. */
+    <T> T locked(Supplier<T> step) {
+        writing.lock();
+        try {
+            return step.get();
+        } finally {
+            writing.unlock();
+        }
     }
 
     /** Writes a change. Blocks. */
     void now(Change change) {
         waiting.add(change);
         flush(change);
-        await(change.done);
+        await(change.done());
     }
 
     static void await(CompletableFuture<Void> write) {
@@ -91,9 +146,9 @@ final class SharedWriter {
         }
     }
 
-    /** Writes all changes that wait now. Blocks. */
+    /** Writes all changes that wait now, but for the folds of the next round. Blocks. */
     void flush() {
-        Change last = new Change("", 0, none -> null, null);
+        Change last = Change.of("", 0, none -> null);
         waiting.add(last);
         flush(last);
     }
@@ -101,7 +156,7 @@ final class SharedWriter {
     private void flush(Change through) {
         writing.lock();
         try {
-            while (!through.done.isDone()) {
+            while (!through.done().isDone()) {
                 write(takeRound(waiting), false);
             }
         } finally {
@@ -109,13 +164,19 @@ final class SharedWriter {
         }
     }
 
-    /** Writes changes of the upkeep before all that wait. The caller holds {@link #writing}. */
+    /** Writes changes of the upkeep before all that wait. Blocks. */
     void first(List<Change> changes) {
         Queue<Change> left = new ArrayDeque<>(changes);
         while (!left.isEmpty()) {
-            write(takeRound(left), true);
+            List<Change> round = takeRound(left);
+            writing.lock();
+            try {
+                write(round, true);
+            } finally {
+                writing.unlock();
+            }
         }
-        changes.forEach(change -> await(change.done));
+        changes.forEach(change -> await(change.done()));
     }
 
     private static List<Change> takeRound(Queue<Change> from) {
@@ -123,19 +184,17 @@ final class SharedWriter {
         for (long bytes = 0; !from.isEmpty() && round.size() < ROUND_ENTRIES && bytes < ROUND_BYTES; ) {
             Change next = from.remove();
             round.add(next);
-            bytes += next.excerpts == null ? 0 : next.excerpts.length;
+            bytes += next.bytes();
         }
         return round;
     }
 
     private void write(List<Change> round, boolean isUpkeep) {
         try {
-            long leftBytes = log.freeBytes()
-                    - round.stream()
-                            .mapToLong(change -> change.excerpts == null ? 0 : change.excerpts.length)
-                            .sum();
+            long leftBytes =
+                    log.freeBytes() - round.stream().mapToLong(Change::bytes).sum();
             List<Head> heads = new ArrayList<>();
-            List<byte @Nullable []> bodies = new ArrayList<>();
+            List<Change> bodies = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
             for (Change change : round) {
                 stage(ifThereIsRoom(change, isUpkeep, leftBytes), heads, bodies, newest);
@@ -143,9 +202,9 @@ final class SharedWriter {
             if (!heads.isEmpty()) {
                 write(heads, bodies);
             }
-            round.forEach(change -> change.done.complete(null));
+            round.forEach(change -> change.done().complete(null));
         } catch (RuntimeException | Error failure) {
-            round.forEach(change -> change.done.completeExceptionally(failure));
+            round.forEach(change -> change.done().completeExceptionally(failure));
         }
     }
 
@@ -155,7 +214,7 @@ final class SharedWriter {
             return change;
         }
         Function<@Nullable Head, @Nullable Head> checked = before -> {
-            Head next = change.next.apply(before);
+            Head next = change.next().apply(before);
             long reserveBytes = isUpkeep ? DiskReserve.COMPACTION_BYTES : reserveBytes(change, before, next);
             if (next != null && leftBytes < reserveBytes) {
                 // A missing folder has no free bytes either, and gets its own error.
@@ -164,49 +223,49 @@ final class SharedWriter {
             }
             return next;
         };
-        return new Change(change.name, change.generation, checked, change.excerpts, change.done);
+        return change.with(checked);
     }
 
     private long reserveBytes(Change change, @Nullable Head before, @Nullable Head next) {
         boolean creates = before == null && next != null && next.kind() == Head.Kind.STREAM;
-        return creates || change.excerpts != null
+        return creates || change.excerpts() != null
                 ? DiskReserve.GROWTH_BYTES
                 : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 
     /** Applies a change to its stream's entry in this round. A round has one entry for each stream. */
-    private void stage(Change change, List<Head> heads, List<byte @Nullable []> bodies, Map<Long, Integer> newest) {
-        Integer staged = newest.get(change.generation);
-        Row row = staged == null ? rows.find(change.name, change.generation) : null;
+    private void stage(Change change, List<Head> heads, List<Change> bodies, Map<Long, Integer> newest) {
+        Integer staged = newest.get(change.generation());
+        Row row = staged == null ? rows.find(change.name(), change.generation()) : null;
         Head before = staged != null ? heads.get(staged) : row == null ? null : row.head();
         Head next;
         try {
-            next = change.next.apply(before == null || before.kind() == Head.Kind.GONE ? null : before);
+            next = change.next().apply(before == null || before.kind() == Head.Kind.GONE ? null : before);
         } catch (RuntimeException refused) {
-            change.done.completeExceptionally(refused);
+            change.done().completeExceptionally(refused);
             return;
         }
         if (next != null && staged == null) {
-            newest.put(change.generation, heads.size());
+            newest.put(change.generation(), heads.size());
             heads.add(next);
-            bodies.add(change.excerpts);
+            bodies.add(change);
         } else if (next != null && staged != null) {
             heads.set(staged, next);
-            if (change.excerpts != null || next.kind() != Head.Kind.STREAM) {
-                bodies.set(staged, change.excerpts);
+            if (change.excerpts() != null || next.kind() != Head.Kind.STREAM) {
+                bodies.set(staged, change);
             }
         }
     }
 
-    private void write(List<Head> heads, List<byte @Nullable []> bodies) {
+    private void write(List<Head> heads, List<Change> bodies) {
         long first = log.take(heads.size());
         List<byte[]> entries = new ArrayList<>();
         for (int i = 0; i < heads.size(); i++) {
-            byte[] body = bodies.get(i);
+            byte[] body = bodies.get(i).excerpts();
             if (body != null) {
+                Summary summary = Summary.decode(heads.get(i).summary());
                 heads.set(
-                        i,
-                        heads.get(i).with(Summary.decode(heads.get(i).summary()).in(first + i)));
+                        i, heads.get(i).with(summary.with(bodies.get(i).place().in(first + i, summary.parts()))));
             }
             entries.add(heads.get(i).entry(body == null ? NO_EXCERPTS : body));
         }

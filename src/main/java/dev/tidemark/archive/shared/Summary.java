@@ -8,99 +8,170 @@ import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a young stream's archive. Stored as {@link Fields} in this order; a text that may be missing has a 0 or 1 before it.
+ * The figures of a stream's archive, and the entries that have its recent part. Stored as {@link Fields}; a field that may be missing has a 0
+ * or 1 before it. The second line came with format 8, and is there only if the stream has had a piece or has a base.
  *
- * @param body number of the entry that has the archive's excerpts; 0 if there are none
- * @param folds number of folds that have written them
- * @param firstCycle roll file that a folder would have for the first excerpt
- * @param lastCycle the same for the last one
- * @param finish reason of the finish; null unless the last event is one
- * @param provenThrough events up to here existed, or may have; beyond {@code last} only after a loss
+ * <pre>
+ *   body | its bytes | folds | first cycle + 1 | last cycle + 1 | first | last | count | has producers | finish | proven through | proven ordinal
+ *   covered | newest piece | bytes of pieces | producers from | producers through | base
+ * </pre>
+ *
+ * @param base null if the stream has no folder
+ * @param provenThrough events up to here existed, or may have; beyond the last one only after a loss
  * @param provenOrdinal the same for ordinals; 0 unless some aren't accounted for
  */
-record Summary(
-        long body,
-        int bytes,
-        int folds,
-        int firstCycle,
-        int lastCycle,
-        Position first,
-        Position last,
-        StripeCount count,
-        boolean hasProducers,
-        @Nullable String finish,
-        Position provenThrough,
-        long provenOrdinal) {
+record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough, long provenOrdinal) {
+    static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
 
-    static final Summary EMPTY = without(Position.ZERO, 0);
+    /**
+     * The entries of the recent part. {@link Row} lists the pieces.
+     *
+     * @param body number of the entry with the oldest excerpts; 0 if there is none
+     * @param covered pieces up to this entry are outdated
+     * @param newestPiece 0 if there is none
+     */
+    record Parts(long body, int bodyBytes, long covered, long newestPiece, int pieceBytes) {
+        static final Parts NONE = new Parts(0, 0, 0, 0, 0);
 
-    private static Summary without(Position provenThrough, long provenOrdinal) {
-        return new Summary(
-                0,
-                0,
-                0,
-                RollFiles.NONE,
-                RollFiles.NONE,
-                Position.ZERO,
-                Position.ZERO,
-                StripeCount.NONE,
-                false,
-                null,
-                provenThrough,
-                provenOrdinal);
+        /** The entry with the newest excerpts; 0 if there is none. */
+        long newest() {
+            return newestPiece > 0 ? newestPiece : body;
+        }
+
+        int bytes() {
+            return bodyBytes + pieceBytes;
+        }
+
+        Parts withPiece(long entry, int bytes) {
+            return new Parts(body, bodyBytes, covered, entry, pieceBytes + bytes);
+        }
+
+        /** @param joined an earlier state of these parts, whose excerpts the entry has */
+        Parts withBody(long entry, int bytes, Parts joined) {
+            return new Parts(
+                    bytes == 0 ? 0 : entry,
+                    bytes,
+                    Math.max(covered, joined.newestPiece),
+                    newestPiece == joined.newestPiece ? 0 : newestPiece,
+                    pieceBytes - joined.pieceBytes);
+        }
     }
 
-    /** The same archive, with its excerpts in another entry. */
-    Summary in(long entry) {
-        return new Summary(
-                entry,
-                bytes,
-                folds,
-                firstCycle,
-                lastCycle,
-                first,
-                last,
-                count,
-                hasProducers,
-                finish,
-                provenThrough,
-                provenOrdinal);
+    /**
+     * The end of the whole archive.
+     *
+     * @param folds number of folds since the stream came into the queue
+     * @param firstCycle roll file that a folder would have for the first excerpt
+     * @param lastCycle the same for the last one
+     * @param producersFrom see {@link ProducerBounds}; the same goes for {@code producersThrough}
+     * @param finish reason of the finish; null unless the last event is one
+     */
+    record End(
+            int folds,
+            int firstCycle,
+            int lastCycle,
+            Position first,
+            Position last,
+            StripeCount count,
+            Position producersFrom,
+            Position producersThrough,
+            @Nullable String finish) {
+        static final End NONE = of(0, RollFiles.NONE, Position.ZERO, new ArchiveTotals(), null);
+
+        static End of(int folds, int firstCycle, Position first, ArchiveTotals totals, @Nullable String finish) {
+            return new End(
+                    folds,
+                    firstCycle,
+                    totals.cycle,
+                    first,
+                    totals.last,
+                    totals.of(0),
+                    totals.producers.from(),
+                    totals.producers.through(),
+                    finish);
+        }
+
+        /** The same stream with other totals. A finish holds only as the last event. */
+        End with(ArchiveTotals totals) {
+            return totals.lastOrdinal(0) == 0
+                    ? NONE
+                    : of(
+                            folds,
+                            firstCycle,
+                            totals.last.equals(Position.ZERO) ? Position.ZERO : first,
+                            totals,
+                            totals.last.equals(last) ? finish : null);
+        }
+
+        ArchiveTotals totals() {
+            ArchiveTotals totals = ArchiveTotals.of(last, Map.of(0, count));
+            totals.cycle = lastCycle;
+            totals.producers.set(producersFrom, producersThrough);
+            return totals;
+        }
     }
 
-    /** The archive after its excerpts are lost. */
-    Summary lost() {
-        return without(Position.max(last, provenThrough), Math.max(count.lastOrdinal(), provenOrdinal));
+    Position last() {
+        return end.last;
+    }
+
+    StripeCount count() {
+        return end.count;
+    }
+
+    boolean hasProducers() {
+        return !end.producersThrough.equals(Position.ZERO);
+    }
+
+    /** The totals where the recent part begins. */
+    ArchiveTotals start() {
+        return base == null ? new ArchiveTotals() : base.totals();
+    }
+
+    Summary with(Parts next) {
+        return new Summary(next, end, base, provenThrough, provenOrdinal);
+    }
+
+    Summary with(Base next) {
+        return new Summary(parts, end, next, provenThrough, provenOrdinal);
+    }
+
+    Summary with(End next) {
+        return new Summary(parts, next, base, provenThrough, provenOrdinal);
+    }
+
+    /** True if totals lack events or ordinals of this archive. */
+    boolean isBeyond(ArchiveTotals totals) {
+        return totals.last.isBefore(end.last) || totals.lastOrdinal(0) < end.count.lastOrdinal();
+    }
+
+    /** The archive after the excerpts beyond some totals are lost. */
+    Summary cutTo(ArchiveTotals left) {
+        return new Summary(
+                left.lastOrdinal(0) == 0 ? parts.withBody(0, 0, parts) : parts,
+                end.with(left),
+                base != null && left.lastOrdinal(0) < base.count().lastOrdinal() ? Base.at(left, base.size()) : base,
+                Position.max(end.last, provenThrough),
+                Math.max(end.count.lastOrdinal(), provenOrdinal));
     }
 
     /** The same archive, if more events up to a position may be lost. Nothing follows a finish. */
     Summary doubted(Position through) {
-        return finish != null
-                ? this
-                : new Summary(
-                        body,
-                        bytes,
-                        folds,
-                        firstCycle,
-                        lastCycle,
-                        first,
-                        last,
-                        count,
-                        hasProducers,
-                        null,
-                        Position.max(Position.max(through, last.next()), provenThrough),
-                        provenOrdinal);
+        Position proven = Position.max(Position.max(through, end.last.next()), provenThrough);
+        return end.finish != null ? this : new Summary(parts, end, base, proven, provenOrdinal);
     }
 
-    /** True unless events may be lost behind the last one. A folder couldn't tell that. */
+    /** True unless events may be lost after the last one. A folder couldn't tell that. */
     boolean isCertain() {
-        return provenOrdinal == 0 && !provenThrough.isAfter(last);
+        return provenOrdinal == 0 && !provenThrough.isAfter(end.last);
     }
 
     /**
-     * The archive after a fold.
+     * The archive after a fold. Its parts are still those before.
      *
      * @param began the first event of that fold; {@link Position#ZERO} if it had none
      * @param beganCycle cycle of its first excerpt
@@ -108,71 +179,97 @@ record Summary(
      */
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
-        StripeCount counted = totals.stripes().getOrDefault(0, StripeCount.NONE);
-        boolean accounted = counted.lastOrdinal() >= provenOrdinal;
         // The bound of a loss outlasts damage of the excerpt that records it.
         Position proven = Position.max(provenThrough, lostThrough);
         return new Summary(
-                body,
-                (int) totals.end,
-                folds + 1,
-                bytes == 0 ? beganCycle : firstCycle,
-                totals.cycle,
-                first.equals(Position.ZERO) ? began : first,
-                totals.last,
-                counted,
-                !totals.producers.through().equals(Position.ZERO),
-                finished == null ? finish : finished,
+                parts,
+                End.of(
+                        end.folds + 1,
+                        end.firstCycle == RollFiles.NONE ? beganCycle : end.firstCycle,
+                        end.first.equals(Position.ZERO) ? began : end.first,
+                        totals,
+                        finished == null ? end.finish : finished),
+                base,
                 proven.isAfter(totals.last) ? proven : Position.ZERO,
-                accounted ? 0 : provenOrdinal);
+                totals.lastOrdinal(0) >= provenOrdinal ? 0 : provenOrdinal);
     }
 
     /** The stream with this archive, as others see it without an opening. */
     YoungStreams.Young of(StreamRecord record) {
+        RollFiles files = RollFiles.of(record.fixed().roll());
+        Base.Size folder = base == null ? Base.Size.NONE : base.size();
+        int oldest = folder.earliest().equals(Position.ZERO) ? end.firstCycle : files.cycleOf(folder.earliest());
         return new YoungStreams.Young(
                 record,
-                last,
-                finish == null ? null : new Finish(last, finish),
-                !isCertain() || count.lost() > 0,
-                bytes,
-                firstCycle == lastCycle
+                end.last,
+                end.finish == null ? null : new Finish(end.last, end.finish),
+                !isCertain() || end.count.lost() > 0,
+                folder.bytes() + parts.bytes(),
+                oldest >= end.lastCycle ? Long.MAX_VALUE : files.startMs(oldest + 1),
+                folder.earliestOnDisk().equals(Position.ZERO)
                         ? Long.MAX_VALUE
-                        : RollFiles.of(record.fixed().roll()).startMs(firstCycle + 1));
+                        : files.startMs(files.cycleOf(folder.earliestOnDisk()) + 1));
     }
 
     byte[] encode() {
-        Fields to = new Fields().number(body).number(bytes).number(folds);
-        to.number(firstCycle + 1L).number(lastCycle + 1L).position(first).position(last);
-        to.number(count.lastOrdinal())
-                .number(count.events())
-                .number(count.lost())
-                .number(count.voided());
-        to.number(hasProducers ? 1 : 0).number(finish == null ? 0 : 1);
-        if (finish != null) {
-            to.text(finish);
+        Fields to = new Fields().number(parts.body).number(parts.bodyBytes).number(end.folds);
+        to.number(end.firstCycle + 1L).number(end.lastCycle + 1L);
+        to.position(end.first).position(end.last);
+        to.number(end.count.lastOrdinal()).number(end.count.events());
+        to.number(end.count.lost()).number(end.count.voided());
+        to.number(hasProducers() ? 1 : 0).number(end.finish == null ? 0 : 1);
+        if (end.finish != null) {
+            to.text(end.finish);
         }
-        return to.position(provenThrough).number(provenOrdinal).end();
+        to.position(provenThrough).number(provenOrdinal);
+        if (base != null || parts.covered > 0 || parts.newestPiece > 0) {
+            to.number(parts.covered).number(parts.newestPiece).number(parts.pieceBytes);
+            to.position(end.producersFrom).position(end.producersThrough);
+            to.number(base == null ? 0 : 1);
+        }
+        if (base != null) {
+            base.write(to);
+        }
+        return to.end();
     }
 
     static Summary decode(byte[] encoded) {
         ByteBuffer from = ByteBuffer.wrap(encoded);
+        long body = Fields.number(from);
+        int bodyBytes = (int) Fields.number(from);
+        int folds = (int) Fields.number(from);
+        int firstCycle = (int) Fields.number(from) - 1;
+        int lastCycle = (int) Fields.number(from) - 1;
+        Position first = Fields.position(from);
+        Position last = Fields.position(from);
+        long lastOrdinal = Fields.number(from);
+        long events = Fields.number(from);
+        long lost = Fields.number(from);
+        long voided = Fields.number(from);
+        boolean hasProducers = Fields.number(from) == 1;
+        String finish = Fields.number(from) == 1 ? Fields.text(from) : null;
+        Position provenThrough = Fields.position(from);
+        long provenOrdinal = Fields.number(from);
+
+        boolean goesOn = from.hasRemaining();
+        Parts parts = goesOn
+                ? new Parts(body, bodyBytes, Fields.number(from), Fields.number(from), (int) Fields.number(from))
+                : new Parts(body, bodyBytes, 0, 0, 0);
+        Position producersFrom = goesOn ? Fields.position(from) : hasProducers ? first : Position.ZERO;
+        Position producersThrough = goesOn ? Fields.position(from) : hasProducers ? last : Position.ZERO;
+        Base base = goesOn && Fields.number(from) == 1 ? Base.read(from) : null;
+        StripeCount count =
+                new StripeCount(lastOrdinal, base == null ? 0 : base.count().uncounted(), events, lost, voided);
         return new Summary(
-                Fields.number(from),
-                (int) Fields.number(from),
-                (int) Fields.number(from),
-                (int) Fields.number(from) - 1,
-                (int) Fields.number(from) - 1,
-                Fields.position(from),
-                Fields.position(from),
-                new StripeCount(Fields.number(from), 0, Fields.number(from), Fields.number(from), Fields.number(from)),
-                Fields.number(from) == 1,
-                Fields.number(from) == 1 ? Fields.text(from) : null,
-                Fields.position(from),
-                Fields.number(from));
+                parts,
+                new End(folds, firstCycle, lastCycle, first, last, count, producersFrom, producersThrough, finish),
+                base,
+                provenThrough,
+                provenOrdinal);
     }
 
-    /** The {@link #bytes} of an encoded summary. */
-    static long bytesOf(byte[] encoded) {
+    /** The bytes of the body in an encoded summary. */
+    static long bodyBytesOf(byte[] encoded) {
         ByteBuffer from = ByteBuffer.wrap(encoded);
         long unusedBody = Fields.number(from);
         return Fields.number(from);

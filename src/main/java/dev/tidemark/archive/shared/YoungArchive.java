@@ -8,13 +8,13 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamCheck;
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.archive.format.ProducerBounds;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.format.RollRule;
-import dev.tidemark.archive.shared.SharedWriter.Change;
 import dev.tidemark.archive.store.ReaderLease;
-import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.archive.store.Splice;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Sieve;
@@ -22,7 +22,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import java.lang.ref.WeakReference;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,119 +31,113 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archive of a young stream. Each fold writes the whole archive into one entry of the shared queue. Once the archive is too large for that,
- * it moves to a folder, and all calls go there. Nobody who holds this object notices that.
+ * The archive of a stream of one stripe in a shard with a shared queue: a folder, followed by a recent part in the queue. Either may be
+ * missing. A fold adds a {@link Piece} to the recent part, and {@link Moves} take that to the folder. While the stream is <b>direct</b>, all
+ * calls go to the folder. Nobody who holds this object notices a change between these states.
  *
- * <p>A damaged entry is to the fold what lost files are: W stays, nothing is readable, and the live log is searched for the events.
+ * <p>Lost newest entries are to the fold what lost files are: W stays, and the live log is searched for the events.
  *
  * <p>The state is in the stream's {@link Row}, so there may be many of these objects. Only one of them appends.
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
-    /** Folds after which a stream moves. Each of them writes all earlier events again. */
-    static final int FOLDS_MAX = 64;
+    /** Folds after which a stream leaves the queue if it can't have pieces. Each of them writes all earlier events again. */
+    private static final int REWRITES_MAX = 64;
+    /** Small folds in a row with which a direct stream comes back, after a large one. */
+    private static final int SMALL_FOLDS = 3;
+
+    private static final int CHECKPOINT_PIECES = 8;
 
     private final SharedQueue queue;
-    private final Row row;
     private final StreamId id;
 
-    /** The row's summary, decoded, and its excerpts once they were read. */
-    private static final class Seen {
-        final byte[] encoded;
-        final Summary summary;
-        volatile WeakReference<SmallArchive> archive = new WeakReference<>(null);
+    /** A row, and its summary as it was seen last. */
+    @SuppressWarnings("ArrayRecordComponent") // nobody compares these
+    private record Seen(Row row, ArchiveParts parts, byte[] encoded, Summary summary) {}
 
-        Seen(byte[] encoded) {
-            this.encoded = encoded;
-            summary = Summary.decode(encoded);
-        }
-    }
+    /** Null until the stream has had a row. */
+    private volatile @Nullable Seen seen;
+    /** The folder as it was seen last, for the time after its deletion. */
+    private volatile @Nullable ArchiveAppender lastFolder;
 
-    private volatile Seen seen;
     private volatile @Nullable RollRule rule;
 
-    /** The fold under way. */
-    private static final class Unforced {
-        final Summary before;
-        final SmallArchive.Longer archive;
-        final int cycle;
-        Position first = Position.ZERO;
-        Position lostThrough = Position.ZERO;
+    // Of the thread that appends.
+    private @Nullable Piece unforced;
+    private boolean writesFolder;
+    private int smallFolds = SMALL_FOLDS;
 
-        @Nullable
-        Finish finish;
-
-        Unforced(Summary before, SmallArchive archive, int cycle) {
-            this.before = before;
-            this.archive = archive.longer();
-            this.cycle = cycle;
-        }
-    }
-
-    private @Nullable Unforced unforced;
-
-    YoungArchive(SharedQueue queue, Row row, StreamId id) {
+    /** @param folder null if the stream has a row */
+    YoungArchive(SharedQueue queue, StreamId id, @Nullable Row row, @Nullable ArchiveAppender folder) {
         this.queue = queue;
-        this.row = row;
         this.id = id;
-        seen = new Seen(row.summary);
+        lastFolder = folder;
+        seen = row == null ? null : see(row, new ArchiveParts(queue, row, id));
     }
 
-    /** The figures stay as they were when the stream was deleted. */
+    private static Seen see(Row row, ArchiveParts parts) {
+        byte[] encoded = row.summary;
+        return new Seen(row, parts, encoded, Summary.decode(encoded));
+    }
+
+    /** Null while the stream is direct. The figures stay as they were when the stream was deleted. */
     @SuppressWarnings("ReferenceEquality") // each write makes a new array
-    private Seen seen() {
+    private @Nullable Seen seen() {
         Seen known = seen;
-        byte[] now = row.summary;
-        if (known.encoded != now && row.kind == Head.Kind.STREAM) {
-            known = new Seen(now);
-            seen = known;
+        if (known == null || known.row.isDirect) {
+            Row row = queue.row(id);
+            if (row == null || row.isDirect) {
+                return null;
+            }
+            Seen fresh = see(row, new ArchiveParts(queue, row, id));
+            if (row.kind != Head.Kind.STREAM) {
+                throw SharedQueue.deleted(id);
+            }
+            seen = fresh;
+            return fresh;
+        }
+        if (known.encoded != known.row.summary) {
+            // Reads the summary before the kind; see Row.take.
+            Seen fresh = see(known.row, known.parts);
+            if (known.row.kind == Head.Kind.STREAM) {
+                seen = fresh;
+                return fresh;
+            }
         }
         return known;
     }
 
-    /** Asks the folder if there is one, and else the summary. */
-    private <T> T ask(Function<ArchiveAppender, T> folder, Function<Summary, T> young) {
-        ArchiveAppender moved = row.folder;
-        return moved == null ? young.apply(seen().summary) : folder.apply(moved);
-    }
-
-    /** The same for a read of the excerpts. */
-    private <T> T look(Function<ArchiveAppender, T> folder, Function<SmallArchive, T> young) {
-        SmallArchive archive = load();
-        return archive == null ? folder.apply(Objects.requireNonNull(row.folder)) : young.apply(archive);
-    }
-
-    /** The excerpts, of which there are none if they turn out to be lost; null if the stream has moved. */
-    private @Nullable SmallArchive load() {
-        while (true) {
-            boolean there = row.kind == Head.Kind.STREAM;
-            Seen now = seen();
-            if (row.folder != null) {
-                return null;
-            }
-            if (!there) {
-                throw SharedQueue.deleted(id);
-            }
-            SmallArchive archive = now.summary.body() == 0 ? SmallArchive.empty(id.generation()) : now.archive.get();
-            if (archive == null) {
-                byte[] excerpts = queue.log().excerpts(now.summary.body());
-                archive = excerpts == null ? null : SmallArchive.of(id.generation(), excerpts);
-            }
-            if (archive != null) {
-                now.archive = new WeakReference<>(archive);
-                return archive;
-            }
-            // If a compaction has moved the entry meanwhile, the row has another summary.
-            row.lose(now.encoded);
+    private ArchiveAppender folder() {
+        ArchiveAppender found = queue.findFolder(id);
+        found = found == null ? lastFolder : found;
+        if (found == null) {
+            throw SharedQueue.deleted(id);
         }
+        lastFolder = found;
+        return found;
     }
 
-    private RollRule rule() {
+    /** Asks the folder of a direct stream, and else the row. */
+    private <T> T ask(Function<ArchiveAppender, T> direct, Function<Seen, T> recent) {
+        Seen now = seen();
+        return now == null ? direct.apply(folder()) : recent.apply(now);
+    }
+
+    /** Asks the folder if there is one. */
+    private <T> T ofFolder(Function<ArchiveAppender, T> folder, T without) {
+        Seen now = seen();
+        ArchiveAppender found = now == null ? folder() : now.summary.base() == null ? null : queue.findFolder(id);
+        return found == null ? without : folder.apply(found);
+    }
+
+    private RollRule rule(Row row) {
         RollRule known = rule;
         if (known == null) {
-            known = RollRule.of(RollFiles.of(record().fixed().roll()), id.generation());
+            known = RollRule.of(
+                    RollFiles.of(queue.rows.record(row.head()).fixed().roll()), id.generation());
             rule = known;
         }
         return known;
@@ -157,76 +151,109 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public StreamRecord record() {
-        return queue.rows.record(row.head());
+    public StreamRecord record() throws IOException {
+        Seen now = seen();
+        return now == null ? ((ArchiveCopy.Source) folder()).record() : queue.rows.record(now.row.head());
     }
 
     @Override
     public Position watermark() {
-        return Position.max(
-                ask(ArchiveReader::watermark, Summary::last), Objects.requireNonNullElse(row.watermark, Position.ZERO));
+        return ask(
+                ArchiveReader::watermark,
+                now -> Position.max(now.summary.last(), Objects.requireNonNullElse(now.row.watermark, Position.ZERO)));
     }
 
     @Override
     public Position readableThrough() {
-        return ask(ArchiveReader::readableThrough, Summary::last);
+        return ask(ArchiveReader::readableThrough, now -> now.summary.last());
     }
 
     @Override
     public Position earliest() {
-        return ask(ArchiveReader::earliest, Summary::first);
+        Position inFolder = ofFolder(ArchiveReader::earliest, Position.ZERO);
+        return inFolder.equals(Position.ZERO)
+                ? ask(ArchiveReader::earliest, now -> now.summary.end().first())
+                : inFolder;
     }
 
     @Override
     public long events() {
-        return ask(ArchiveReader::events, summary -> summary.count().events());
+        return ask(ArchiveReader::events, now -> {
+            Base base = now.summary.base();
+            long moved = base == null ? 0 : base.count().events();
+            long all = now.summary.count().events();
+            return ofFolder(
+                    folder -> folder.events()
+                            + Math.max(
+                                    0,
+                                    all - Math.max(moved, folder.count().of(0).events())),
+                    all);
+        });
     }
 
     @Override
     public List<Gap> removed() {
-        return ask(ArchiveReader::removed, summary -> List.of());
+        return ofFolder(ArchiveReader::removed, List.of());
     }
 
     @Override
     public long newestFileBytes() {
-        return ask(ArchiveReader::newestFileBytes, summary -> (long) summary.bytes());
+        return ofFolder(ArchiveReader::newestFileBytes, 0L) + recentBytes();
     }
 
     @Override
     public long bytes() {
-        return ask(ArchiveReader::bytes, summary -> (long) summary.bytes());
+        return ofFolder(ArchiveReader::bytes, 0L) + recentBytes();
+    }
+
+    private int recentBytes() {
+        Seen now = seen();
+        return now == null ? 0 : now.summary.parts().bytes();
     }
 
     @Override
     public ArchiveCount count() {
-        return ask(
-                ArchiveReader::count,
-                summary -> new ArchiveCount(
-                        summary.last(), summary.count().lastOrdinal() == 0 ? Map.of() : Map.of(0, summary.count()), 0));
+        return ask(ArchiveReader::count, now -> {
+            StripeCount count = now.summary.count();
+            return new ArchiveCount(
+                    now.summary.last(),
+                    count.lastOrdinal() == 0 ? Map.of() : Map.of(0, count),
+                    ofFolder(folder -> folder.count().missing(), 0L));
+        });
     }
 
     @Override
     public long provenOrdinal(int stripe) {
-        return ask(folder -> folder.provenOrdinal(stripe), Summary::provenOrdinal);
+        return ask(folder -> folder.provenOrdinal(stripe), now -> now.summary.provenOrdinal());
     }
 
     @Override
     public Position provenThrough() {
-        return Position.max(watermark(), ask(ArchiveAppender::provenThrough, Summary::provenThrough));
+        return Position.max(watermark(), ask(ArchiveAppender::provenThrough, now -> now.summary.provenThrough()));
     }
 
     @Override
     public boolean hasProducers() {
-        return ask(ArchiveAppender::hasProducers, Summary::hasProducers);
+        return ask(ArchiveAppender::hasProducers, now -> now.summary.hasProducers());
+    }
+
+    @Override
+    public int checkpointSlices() {
+        return ask(ArchiveAppender::checkpointSlices, now -> queue.writesPieces() ? CHECKPOINT_PIECES : 0);
     }
 
     // ---- reads
 
-    /** Reads the excerpts, so that the figures tell of their loss. */
+    /** Reads the newest part at the first use, so that the figures tell of its loss. */
     @Override
     public void open() {
-        if (load() == null) {
-            Objects.requireNonNull(row.folder).open();
+        Seen now = seen();
+        if (now == null) {
+            folder().open();
+        } else if (!now.row.isChecked || !now.row.isAlive()) {
+            now.parts.checkEnd();
+        } else {
+            var unused = now.parts.folder();
         }
     }
 
@@ -237,11 +264,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return page(
-                after,
-                through,
+        return ask(
                 folder -> folder.read(after, through, eventsMax, bytesMax, sieve),
-                young -> young.forward(after, through, eventsMax, bytesMax, sieve));
+                now -> now.parts.forward(after, through, eventsMax, bytesMax, sieve));
     }
 
     @Override
@@ -251,104 +276,110 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return page(
-                from.previous(),
-                before.previous(),
+        return ask(
                 folder -> folder.readReverse(before, from, eventsMax, bytesMax, sieve),
-                young -> young.reverse(before, from, eventsMax, bytesMax, sieve));
-    }
-
-    /** A reader may have seen W before the excerpts were lost. An empty page would tell it that there was nothing. */
-    private ArchivePage page(
-            Position after,
-            Position through,
-            Function<ArchiveAppender, ArchivePage> folder,
-            Function<SmallArchive, ArchivePage> young) {
-        return look(
-                folder,
-                archive -> archive.bytes().length == 0
-                        ? SmallArchive.lost(
-                                id.generation(),
-                                after,
-                                Position.min(through, Objects.requireNonNullElse(row.watermark, Position.ZERO)))
-                        : young.apply(archive));
+                now -> now.parts.reverse(before, from, eventsMax, bytesMax, sieve));
     }
 
     @Override
     public <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read) {
-        return look(folder -> ((ArchiveCopy.Source) folder).read(nothing, read), young -> young.read(nothing, read));
+        return readAfter(Position.ZERO, nothing, read);
+    }
+
+    @Override
+    public <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
+        return ask(
+                folder -> ((ArchiveCopy.Source) folder).read(nothing, read),
+                now -> now.parts.readAfter(after, nothing, read));
     }
 
     @Override
     public Map<Integer, List<StoredRequest>> producers() {
-        return hasProducers() ? look(ArchiveAppender::producers, SmallArchive::producers) : Map.of();
+        return hasProducers() ? ask(ArchiveAppender::producers, now -> now.parts.producers()) : Map.of();
+    }
+
+    @Override
+    public Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
+        return ask(folder -> ((ArchiveCopy.Source) folder).producers(bounds), now -> now.parts.producers(bounds));
     }
 
     @Override
     public Map<Integer, ArchivedOrdinals> ordinalsAbove(Position after) {
-        return look(
-                folder -> folder.ordinalsAbove(after),
-                young -> young.read(Map::of, lease -> ArchivedOrdinals.above(lease, after)));
+        return ask(folder -> folder.ordinalsAbove(after), now -> now.parts.ordinalsAbove(after));
     }
 
     @Override
     public Position entryOf(int stripe, long ordinal, Position after) {
-        return look(folder -> folder.entryOf(stripe, ordinal, after), young -> young.entryOf(ordinal, after));
+        return ask(folder -> folder.entryOf(stripe, ordinal, after), now -> now.parts.entryOf(ordinal, after));
     }
 
     @Override
     public ArchiveCopy copy(Position after) {
-        return ask(folder -> folder.copy(after), summary -> new ArchiveCopy(this, after));
+        return new ArchiveCopy(this, after);
     }
 
     @Override
     public StreamCheck check() {
-        seen = new Seen(row.summary);
-        return look(ArchiveAppender::check, young -> () -> YoungCheck.of(seen().summary, young, id.generation()));
+        return ask(ArchiveAppender::check, now -> now.parts.check());
     }
 
     // ---- writes
 
     @Override
     public Position prove() {
-        unforced = null;
         Seen now = seen();
-        // A proof waits for the force under way. An archive without an entry needs none, because each write has its
-        // own.
-        long body = now.summary.body();
-        if (row.folder == null && body > 0 && body > queue.log().prove()) {
-            row.lose(now.encoded);
+        if (now != null && now.summary.parts().newest() > 0) {
+            // Waits for the force under way.
+            long unused = queue.log().prove();
         }
-        return look(ArchiveAppender::prove, young -> readableThrough());
+        return proveBeforeFold();
+    }
+
+    /** Each write of the queue has its own proof, so this one uses what the last proof has found. */
+    @Override
+    public Position proveBeforeFold() {
+        unforced = null;
+        writesFolder = false;
+        Seen now = seen();
+        if (now == null) {
+            queue.dropFailedEntries();
+            return folder().prove();
+        }
+        if (now.row.isFolderDoubted) {
+            var unused = ofFolder(ArchiveAppender::prove, Position.ZERO);
+            now.row.isFolderDoubted = false;
+        }
+        if (queue.log().mayLack(now.summary.parts().newest())) {
+            now.row.isChecked = false;
+        }
+        open();
+        return readableThrough();
     }
 
     @Override
     public Position sliceEnd(Position first) {
-        return ask(folder -> folder.sliceEnd(first), summary -> rule().last(cycleFor(first)));
+        return ask(folder -> folder.sliceEnd(first), now -> rule(now.row).last(cycleFor(now, first)));
     }
 
-    private int cycleFor(Position event) {
-        Unforced fold = unforced;
-        int newest = fold == null ? seen().summary.lastCycle() : fold.archive.totals().cycle;
-        return Math.max(newest, rule().cycleFor(event, queue.wallMs()));
+    private int cycleFor(Seen now, Position event) {
+        Piece piece = unforced;
+        int newest = piece == null ? now.summary.end().lastCycle() : piece.totals().cycle;
+        return Math.max(newest, rule(now.row).cycleFor(event, queue.wallMs()));
     }
 
-    /** Appends to the folder, or to the fold under way. */
-    private void write(Position time, Consumer<ArchiveAppender> folder, ObjIntConsumer<Unforced> young) {
-        Unforced fold = unforced;
-        if (fold == null) {
-            Summary before = seen().summary;
-            SmallArchive archive = load();
-            if (archive == null) {
-                folder.accept(Objects.requireNonNull(row.folder));
-                return;
-            }
-            fold = new Unforced(before, archive, cycleFor(time));
+    /** Appends to the folder of a direct stream, or to the piece under way. */
+    private void write(Position time, Consumer<ArchiveAppender> direct, ObjIntConsumer<Piece> recent) {
+        Seen now = seen();
+        if (now == null) {
+            writesFolder = true;
+            direct.accept(folder());
+            return;
         }
-        int cycle = cycleFor(time);
+        int cycle = cycleFor(now, time);
+        Piece piece = unforced == null ? new Piece(id.generation(), now.summary, cycle) : unforced;
         unforced = null;
-        young.accept(fold, cycle);
-        unforced = fold;
+        recent.accept(piece, cycle);
+        unforced = piece;
     }
 
     @Override
@@ -357,20 +388,27 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (some.isEmpty()) {
             return;
         }
+        if (!writesFolder && queue.writesPieces() && seen() == null) {
+            enterIfSmall(some);
+        }
         Position first = some.get(0).first();
-        if (row.folder == null) {
+        if (seen() != null) {
             check(some, sliceEnd(first));
         }
-        write(first, folder -> folder.append(slices), (fold, cycle) -> {
-            fold.archive.events(cycle, some);
-            fold.first = fold.first.equals(Position.ZERO) ? first : fold.first;
-            fold.finish = Finish.atEnd(some);
-        });
+        write(first, folder -> folder.append(slices), (piece, cycle) -> piece.events(cycle, some));
+    }
+
+    private void enterIfSmall(List<Slice> slices) {
+        boolean isSmall = slices.stream().mapToLong(Slice::payloadBytes).sum() <= queue.bytesMax();
+        smallFolds = isSmall ? Math.min(SMALL_FOLDS, smallFolds + 1) : 0;
+        if (smallFolds == SMALL_FOLDS) {
+            queue.moves.enter(id, folder());
+        }
     }
 
     private void check(List<Slice> slices, Position end) {
-        Unforced fold = unforced;
-        Position last = fold == null ? readableThrough() : fold.archive.totals().last;
+        Piece piece = unforced;
+        Position last = piece == null ? readableThrough() : piece.totals().last;
         for (Slice slice : slices) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 Position next = slice.chunk().position(i);
@@ -386,10 +424,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public void appendMissing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through) {
-        write(after, folder -> folder.appendMissing(stripe, ordinals, lost, after, through), (fold, cycle) -> {
-            fold.archive.missing(cycle, ordinals, lost, after, through);
-            fold.lostThrough = lost ? Position.max(fold.lostThrough, through) : fold.lostThrough;
-        });
+        write(
+                after,
+                folder -> folder.appendMissing(stripe, ordinals, lost, after, through),
+                (piece, cycle) -> piece.missing(cycle, ordinals, lost, after, through));
     }
 
     @Override
@@ -397,97 +435,119 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         write(
                 Position.ZERO,
                 folder -> folder.appendProducers(requests),
-                (fold, cycle) -> fold.archive.producers(cycle, requests));
+                (piece, cycle) -> piece.producers(cycle, requests));
     }
 
-    /** Readers see the events from here on. */
     @Override
     public void force() {
-        Unforced fold = unforced;
-        unforced = null;
-        ArchiveAppender moved = row.folder;
-        if (moved != null) {
-            moved.force();
-        } else if (fold != null) {
-            force(fold);
+        Change change = forceOrChange();
+        if (change != null) {
+            queue.writer().now(change);
         }
     }
 
-    private void force(Unforced fold) {
-        Summary now = seen().summary;
-        if (now.bytes() != fold.before.bytes()) {
-            throw new ArchiveException(
-                    ArchiveException.Kind.DAMAGED, "the archive of " + id + " lacks what it held before this fold");
+    /** Readers see the events once they are forced. */
+    @Override
+    public Force forceSoon() {
+        Change change = forceOrChange();
+        return change == null ? Force.DONE : queue.writer().inNextRound(change);
+    }
+
+    /** Forces the folder, or gives the change that the queue must force; null if there is none. */
+    private @Nullable Change forceOrChange() {
+        Piece piece = unforced;
+        unforced = null;
+        writesFolder = false;
+        Seen now = seen();
+        if (now == null) {
+            folder().force();
         }
-        Summary next = now.folded(
-                fold.archive.totals(),
-                fold.first,
-                fold.cycle,
-                fold.lostThrough,
-                fold.finish == null ? null : fold.finish.reason());
-        SmallArchive archive = fold.archive.end();
-        // Only the summary knows of a loss that isn't archived yet.
-        boolean mayMove = next.isCertain() || next.bytes() > SharedQueue.BYTES_CEILING;
-        if (mayMove && (next.bytes() > queue.bytesMax() || next.folds() > FOLDS_MAX)) {
-            queue.move(row, archive.bytes());
-        } else {
-            queue.writer()
-                    .now(new Change(
-                            row.name,
-                            row.generation,
-                            head -> SharedQueue.living(head, id).with(next),
-                            archive.bytes()));
+        if (now == null || piece == null) {
+            return null;
         }
+        byte[] excerpts = piece.end();
+        Summary next = piece.addTo(now.summary);
+        boolean hasPieces = queue.writesPieces()
+                && (id.generation().isAdopted() || queue.host().isPlain(id));
+        if (mustLeave(next, excerpts.length, hasPieces)) {
+            smallFolds = 0;
+            queue.moves.leave(now.row, excerpts, piece::addTo);
+            return null;
+        }
+        // A body covers the pieces that a loss has left.
+        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.provenOrdinal() == 0) {
+            return Change.ofPiece(now.row, excerpts, piece::addTo);
+        }
+        if (now.summary.parts().newest() > 0) {
+            Splice all = new Splice(id.generation(), now.summary.start());
+            all.add(now.parts
+                    .after(now.summary.start(), UnaryOperator.identity())
+                    .archive()
+                    .bytes());
+            all.add(excerpts);
+            excerpts = all.end().bytes();
+        }
+        return Change.ofBody(now.row, excerpts, piece::addTo);
+    }
+
+    /** Only the summary knows of a loss that isn't archived yet, so such a stream stays if it can. */
+    private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
+        int bytes = next.parts().bytes() + pieceBytes;
+        boolean canMove = hasPieces && !id.generation().isAdopted();
+        boolean isTooLarge = canMove
+                ? pieceBytes > queue.bytesMax()
+                : bytes > queue.bytesMax()
+                        || next.base() != null
+                        || (!hasPieces && next.end().folds() > REWRITES_MAX);
+        return bytes > SharedQueue.BYTES_CEILING || (isTooLarge && next.isCertain());
     }
 
     @Override
     public void publish(Position watermark) {
-        ArchiveAppender moved = row.folder;
-        if (moved != null) {
-            moved.publish(watermark);
-        } else if (!watermark.equals(readableThrough())) {
+        Seen now = seen();
+        if (now == null) {
+            folder().publish(watermark);
+        } else if (watermark.equals(now.summary.last())) {
+            queue.moves.folded(now.row, now.summary);
+        } else {
             throw new IllegalArgumentException(
-                    id + " is forced up to " + readableThrough() + ": W can't become " + watermark);
+                    id + " is forced up to " + now.summary.last() + ": W can't become " + watermark);
         }
     }
 
-    /** Only whole files go. So a stream moves as soon as a folder would lose one. */
     @Override
     public Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
-        Summary now = seen().summary;
-        if (row.folder == null) {
-            if (now.firstCycle() == now.lastCycle() || !now.isCertain()) {
-                return Position.MAX;
-            }
-            Position oldestEnds = rule().files().last(now.firstCycle());
-            if (!oldestEnds.isBefore(olderThan) && now.bytes() <= bytesMax) {
-                return oldestEnds;
-            }
-            SmallArchive archive = load();
-            if (archive != null && archive.bytes().length > 0) {
-                queue.move(row, archive.bytes());
-            }
-        }
-        return ask(folder -> folder.prune(olderThan, bytesMax, keptMs, through), summary -> Position.MAX);
+        Seen now = seen();
+        Position next = now == null ? Position.MAX : queue.moves.beforePrune(now.row, olderThan, bytesMax);
+        return ofFolder(
+                folder -> {
+                    List<Gap> before = folder.removed();
+                    Position oldestEnds = folder.prune(olderThan, bytesMax, keptMs, through);
+                    if (!folder.removed().equals(before)) {
+                        queue.pruned();
+                    }
+                    return Position.min(next, oldestEnds);
+                },
+                next);
     }
 
     @Override
     public List<Gap> takeHoles() {
-        return ask(ArchiveAppender::takeHoles, summary -> List.of());
+        return ofFolder(ArchiveAppender::takeHoles, List.of());
     }
 
     @Override
     public void forgetHoles() {
-        Optional.ofNullable(row.folder).ifPresent(ArchiveAppender::forgetHoles);
+        Optional.ofNullable(queue.folders.find(id)).ifPresent(ArchiveAppender::forgetHoles);
     }
 
     @Override
     public boolean mend(List<Slice> events) {
-        return ask(folder -> folder.mend(events), summary -> false);
+        return ofFolder(folder -> folder.mend(events), false);
     }
 
     @Override
     public void close() {
-        Optional.ofNullable(row.folder).ifPresent(ArchiveAppender::close);
+        Optional.ofNullable(queue.folders.find(id)).ifPresent(ArchiveAppender::close);
     }
 }

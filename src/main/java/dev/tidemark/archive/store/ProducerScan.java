@@ -18,8 +18,6 @@ public final class ProducerScan {
     private final ProducerCheckpoint.Join join = new ProducerCheckpoint.Join();
     private final Map<Integer, List<StoredRequest>> found = new TreeMap<>();
 
-    private ProducerScan() {}
-
     /** The requests by stripe, oldest first. */
     static Map<Integer, List<StoredRequest>> run(ReaderLease lease) {
         return between(lease, lease.view().end().producers);
@@ -27,10 +25,19 @@ public final class ProducerScan {
 
     /** The requests that are remembered at the end of a part of the archive. */
     public static Map<Integer, List<StoredRequest>> between(ReaderLease lease, ProducerBounds bounds) {
-        ProducerScan scan = new ProducerScan();
+        return new ProducerScan().read(lease, bounds).found();
+    }
+
+    /** Reads on, in an archive that follows the one read before. */
+    public ProducerScan read(ReaderLease lease, ProducerBounds bounds) {
         ExcerptAddress start = new ArchiveSearch(lease).firstAbove(bounds.from().previous());
-        lease.each(start, bounds.through(), scan::take);
-        return scan.found;
+        lease.each(start, bounds.through(), this::take);
+        return this;
+    }
+
+    /** The requests so far by stripe, oldest first. */
+    public Map<Integer, List<StoredRequest>> found() {
+        return found;
     }
 
     private void take(Excerpt excerpt) {

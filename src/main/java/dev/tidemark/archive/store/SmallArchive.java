@@ -17,7 +17,6 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.io.ByteArrayOutputStream;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -26,7 +25,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole archive of one stripe in memory: the excerpts that a single roll file would have. It is read by the same code as files are.
+ * The newest part of an archive of one stripe in memory: the excerpts that a single roll file would have. It is read by the same code as files are.
  * Immutable; any thread.
  */
 public final class SmallArchive {
@@ -42,23 +41,14 @@ public final class SmallArchive {
         view = new ArchiveView(totals.last, totals, MissingFiles.NONE);
     }
 
-    public static SmallArchive empty(Generation generation) {
-        return new SmallArchive(generation, new byte[0], new int[0], new ArchiveTotals());
-    }
-
     /** The archive with these excerpts; null unless all of them are good. */
     public static @Nullable SmallArchive of(Generation generation, byte[] bytes) {
         ArchiveTotals totals = new ArchiveTotals();
         Excerpt excerpt = new Excerpt();
         IntStream.Builder ends = IntStream.builder();
         for (int at = 0; at < bytes.length; ) {
-            int left = bytes.length - at;
-            int length = left < ExcerptCodec.HEAD_BYTES ? 0 : ExcerptCodec.intAt(bytes, at + ExcerptCodec.LENGTH_AT);
-            if (length < ExcerptCodec.HEAD_BYTES || length > left) {
-                return null;
-            }
-            System.arraycopy(bytes, at, excerpt.room(length), 0, length);
-            if (!excerpt.check(length)) {
+            int length = load(bytes, at, excerpt);
+            if (length == 0) {
                 return null;
             }
             at += length;
@@ -67,6 +57,22 @@ public final class SmallArchive {
             totals.cycle = excerpt.isWaypoint() ? excerpt.cycle() : totals.cycle;
         }
         return new SmallArchive(generation, bytes, ends.build().toArray(), totals);
+    }
+
+    /** Loads the excerpt at a place, and gives its length; 0 if there is no good one. */
+    static int load(byte[] bytes, int at, Excerpt into) {
+        int left = bytes.length - at;
+        int length = left < ExcerptCodec.HEAD_BYTES ? 0 : ExcerptCodec.intAt(bytes, at + ExcerptCodec.LENGTH_AT);
+        if (length < ExcerptCodec.HEAD_BYTES || length > left) {
+            return 0;
+        }
+        System.arraycopy(bytes, at, into.room(length), 0, length);
+        return into.check(length) ? length : 0;
+    }
+
+    /** The totals at the end. Nobody changes them. */
+    public ArchiveTotals totals() {
+        return view.end();
     }
 
     /** The excerpts, one behind the other. Nobody changes them. */
@@ -94,13 +100,8 @@ public final class SmallArchive {
     }
 
     /** The page of an archive whose events up to {@code through} can't be read. */
-    public static ArchivePage lost(Generation generation, Position after, Position through) {
+    private static ArchivePage lost(Generation generation, Position after, Position through) {
         return ArchiveRead.withoutFiles(generation, 0, after, through);
-    }
-
-    /** See {@link ArchiveAppender#producers}. */
-    public Map<Integer, List<StoredRequest>> producers() {
-        return read(Map::of, ProducerScan::run);
     }
 
     /** See {@link ArchiveAppender#entryOf}. */
@@ -108,12 +109,12 @@ public final class SmallArchive {
         return read(() -> Position.ZERO, lease -> new ArchiveSearch(lease).entryOf(0, ordinal, after));
     }
 
-    /** Begins the next, longer form of this archive. */
-    public Longer longer() {
-        return new Longer(this);
+    /** Begins an archive that goes on from some totals. */
+    public static Longer after(Generation generation, ArchiveTotals before) {
+        return new Longer(generation, before);
     }
 
-    /** Appends to a copy of an archive. A waypoint stands wherever a folder would begin a new file. One thread. */
+    /** Appends excerpts. A waypoint stands first, and wherever a folder would begin a new file. One thread. */
     public static final class Longer {
         private final Generation generation;
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -121,11 +122,11 @@ public final class SmallArchive {
         private final ExcerptCodec codec = new ExcerptCodec();
         private final ArchiveTotals totals;
 
-        private Longer(SmallArchive before) {
-            generation = before.generation;
-            out.writeBytes(before.bytes);
-            Arrays.stream(before.ends).forEach(ends);
-            totals = before.view.end().copy();
+        private Longer(Generation generation, ArchiveTotals before) {
+            this.generation = generation;
+            totals = before.copy();
+            totals.count = 0;
+            totals.end = 0;
         }
 
         /** The totals so far. Nobody changes them. */
@@ -173,9 +174,21 @@ public final class SmallArchive {
             }
         }
 
+        /** @param counts false for an excerpt that the totals have already */
+        void copy(int cycle, Excerpt excerpt, boolean counts) {
+            roll(cycle);
+            out.write(excerpt.bytes(), 0, excerpt.length());
+            ends.add(out.size());
+            if (counts) {
+                totals.read(excerpt, out.size());
+            } else {
+                totals.wrote(out.size());
+            }
+        }
+
         private void roll(int cycle) {
-            if (cycle > totals.cycle) {
-                totals.cycle = cycle;
+            if (cycle > totals.cycle || out.size() == 0) {
+                totals.cycle = Math.max(cycle, totals.cycle);
                 codec.waypoint(generation.number(), totals);
                 write(1);
             }

@@ -32,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -155,6 +156,16 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     @Override
     public ArchiveCount count() {
         return view.count();
+    }
+
+    @Override
+    public ArchiveTotals totals() {
+        return view.end().copy();
+    }
+
+    @Override
+    public ArchiveTotals knownTotals() {
+        return opened ? totals() : Objects.requireNonNullElseGet(CleanClose.read(path()), ArchiveTotals::new);
     }
 
     // ---- the end, found and proven

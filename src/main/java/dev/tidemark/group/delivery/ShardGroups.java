@@ -58,6 +58,8 @@ public final class ShardGroups implements Groups {
     /** The decisions about expiries that calls wait for; used like {@link #loaded}. */
     private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
 
+    public final RestingGroups resting;
+
     private volatile boolean stopped;
 
     /** @param counts shared by all shards of the process; see {@link Census} */
@@ -71,6 +73,7 @@ public final class ShardGroups implements Groups {
         this.store = store;
         this.callers = callers;
         notices = new Notices(clock);
+        resting = new RestingGroups(clock);
         lanes = loops.stream()
                 .map(loop -> new GroupPorts(loop, clock, memory, notices))
                 .toList();
@@ -95,9 +98,36 @@ public final class ShardGroups implements Groups {
 
     /** Tells that a stream or its journal may have been deleted, or that another stream may have its name. */
     public void changed(StreamName stream) {
+        resting.remove(stream);
         if (loaded.containsKey(stream)) {
             lane(stream).loop().post(() -> dropIfOutdated(stream));
         }
+    }
+
+    /** Drops the groups of idle streams from memory, unless they have pending events. The next call loads them again. */
+    public void rest() {
+        loaded.keySet().stream()
+                .filter(store::isIdle)
+                .forEach(stream -> lane(stream).loop().post(() -> rest(stream)));
+    }
+
+    private void rest(StreamName stream) {
+        Future<StreamGroups> known = loaded.get(stream);
+        if (known == null || !known.succeeded() || !known.result().isAtRest()) {
+            return;
+        }
+        StreamGroups groups = known.result();
+        long calls = groups.calls();
+        groups.list(true).onSuccess(figures -> {
+            if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
+                groups.close(whyEnded(stream));
+                resting.add(stream, figures);
+                // A stream that wakes meanwhile has found nothing to remove.
+                if (!store.isIdle(stream)) {
+                    resting.remove(stream);
+                }
+            }
+        });
     }
 
     /** Ends all calls under way, and takes no more. */
@@ -170,8 +200,9 @@ public final class ShardGroups implements Groups {
     private <T> Future<T> call(GroupId group, Function<StreamGroups, Future<T>> call) {
         return onLoop(
                 group.stream(),
-                source ->
-                        hasJournal(group.stream()) ? load(source).compose(call) : Future.failedFuture(group.absent()));
+                source -> hasJournal(group.stream())
+                        ? load(source).compose(groups -> groups.call(call))
+                        : Future.failedFuture(group.absent()));
     }
 
     private boolean hasJournal(StreamName stream) {
@@ -186,6 +217,7 @@ public final class ShardGroups implements Groups {
         }
         Promise<StreamGroups> load = Promise.promise();
         loaded.put(stream, load.future());
+        resting.remove(stream);
         GroupPorts ports = lane(stream);
         Consumer<Problem> failed = why -> {
             loaded.remove(stream, load.future());
@@ -240,7 +272,9 @@ public final class ShardGroups implements Groups {
     }
 
     private Future<List<GroupInfo>> all(Source source, Function<StreamGroups, Future<List<GroupInfo>>> list) {
-        return hasJournal(source.id().name()) ? load(source).compose(list) : Future.succeededFuture(List.of());
+        return hasJournal(source.id().name())
+                ? load(source).compose(groups -> groups.call(list))
+                : Future.succeededFuture(List.of());
     }
 
     /** Makes a call that hands out up to so many events. They count as memory until the caller has them. */
@@ -261,7 +295,7 @@ public final class ShardGroups implements Groups {
             var unused = GroupSettings.DEFAULT.with(settings);
             Future<?> checked = hasJournal(group.stream()) ? Future.succeededFuture() : Starts.find(source, start);
             return checked.compose(valid -> load(source))
-                    .compose(groups -> groups.put(group, start, settings, existing));
+                    .compose(all -> all.call(groups -> groups.put(group, start, settings, existing)));
         });
     }
 

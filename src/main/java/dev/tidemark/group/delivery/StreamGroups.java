@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -55,6 +56,11 @@ final class StreamGroups {
     private final JournalLog log;
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
+    /** Number of calls that have begun, and of those that haven't ended. */
+    private long calls;
+
+    private final AtomicInteger underWay = new AtomicInteger();
+
     private record Parts(Group group, Verbs verbs, Takes takes, Views views) {}
 
     StreamGroups(Ledger ledger, JournalLog log) {
@@ -70,6 +76,24 @@ final class StreamGroups {
     /** False if the stream or the journal has gone since the load. */
     boolean isCurrent() {
         return ledger.source.exists() && log.exists();
+    }
+
+    /** Runs a call, and counts it. */
+    <T> Future<T> call(Function<StreamGroups, Future<T>> call) {
+        calls++;
+        underWay.incrementAndGet();
+        return Future.succeededFuture(this).compose(call).andThen(ended -> underWay.decrementAndGet());
+    }
+
+    long calls() {
+        return calls;
+    }
+
+    /** True if the journal has all that a load needs: no call is under way, and no event waits for its acknowledgement. */
+    boolean isAtRest() {
+        return underWay.get() == 0
+                && ledger.journal.stored().succeeded()
+                && ledger.groups().stream().allMatch(group -> group.keptCount() == 0);
     }
 
     void close(Problem why) {

@@ -319,6 +319,17 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
+    public Future<Void> leaveRegistry(StreamId stream) {
+        return sendAll(List.of(outOfRegistry(stream)));
+    }
+
+    private Request outOfRegistry(StreamId stream) {
+        return Scripts.eval(Scripts.DELETE_REGISTERED, keys.streams())
+                .arg(stream.name().value())
+                .arg(stream.generation().toString());
+    }
+
+    @Override
     public StoredEnds ends() {
         return new RedisEnds(this, keys);
     }
@@ -360,9 +371,7 @@ public final class RedisLiveLog implements LiveLog {
     private List<Request> unregister(StreamId stream) {
         String generation = stream.generation().toString();
         List<Request> requests = new ArrayList<>();
-        requests.add(Scripts.eval(Scripts.DELETE_REGISTERED, keys.streams())
-                .arg(stream.name().value())
-                .arg(generation));
+        requests.add(outOfRegistry(stream));
         requests.add(
                 Scripts.eval(Scripts.DELETE_SEAM, keys.archived(stream.name())).arg(generation));
         return requests;

@@ -161,8 +161,16 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** True if events are archived in compressed blocks. */
     public static final ConfigurationKey<Boolean> ARCHIVE_BLOCKS = key("archive.blocks", ValueForm.flag(), "true");
 
-    public static final ConfigurationKey<Long> ARCHIVE_YOUNG_BYTES =
-            key("archive.young_bytes", ValueForm.sizeOrNone("1KiB", "256KiB"), "none");
+    /** The values of {@link #ARCHIVE_YOUNG_BYTES} for {@code auto} and {@code default}. */
+    static final long YOUNG_AUTO = 0;
+
+    static final long YOUNG_DEFAULT = -1;
+
+    public static final ConfigurationKey<Long> ARCHIVE_YOUNG_BYTES = key(
+            "archive.young_bytes",
+            ValueForm.orWords(
+                    ValueForm.sizeOrNone("1KiB", "256KiB"), Map.of("auto", YOUNG_AUTO, "default", YOUNG_DEFAULT)),
+            "default");
 
     /** Memory that all timelines together may take. */
     public static final ConfigurationKey<Long> MEMORY_MAX = key(

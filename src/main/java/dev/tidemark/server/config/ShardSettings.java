@@ -1,7 +1,7 @@
 package dev.tidemark.server.config;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
-import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
@@ -25,15 +25,19 @@ import org.jspecify.annotations.Nullable;
 public final class ShardSettings {
     private static final long SHARED_FILE_BYTES = 16 << 20;
 
-    /** The values of {@code limits.streams: auto}, without and with the shared queue. */
-    private static final int FOLDERS_MAX = 100_000;
-
-    private static final int YOUNG_STREAMS_MAX = 10_000_000;
+    private static final long AUTO_YOUNG_BYTES = 64 << 10;
 
     private final Configuration configuration;
+    private final boolean isNewCluster;
 
     public ShardSettings(Configuration configuration) {
+        this(configuration, false);
+    }
+
+    /** @param isNewCluster see {@link QueueOptions#isNewData}; a single server's data directory tells that itself */
+    public ShardSettings(Configuration configuration, boolean isNewCluster) {
         this.configuration = configuration;
+        this.isNewCluster = isNewCluster;
     }
 
     /** The only shard of a single server. */
@@ -126,7 +130,7 @@ public final class ShardSettings {
                         get(ConfigurationKey.ARCHIVE_BLOCKS),
                         get(ConfigurationKey.REDIS_PACK),
                         redis.address() == null),
-                new SharedQueue.Options(youngBytes(), get(ConfigurationKey.ERASE_WITHIN), SHARED_FILE_BYTES, isOurs),
+                young(isOurs),
                 tier,
                 adoption,
                 keepers,
@@ -137,18 +141,24 @@ public final class ShardSettings {
                 get(ConfigurationKey.FOLD_MAX_LAG),
                 get(ConfigurationKey.TAIL_TIMEOUT),
                 get(ConfigurationKey.ERASE_WITHIN),
-                shards);
+                shards,
+                get(ConfigurationKey.METRICS_STREAMS));
     }
 
     /** Servers that don't know blocks don't know the shared queue either. */
-    private long youngBytes() {
-        long bytes = get(ConfigurationKey.ARCHIVE_YOUNG_BYTES);
-        return bytes == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS) ? 0 : bytes;
-    }
-
-    private int streamsMax() {
-        int configured = get(ConfigurationKey.LIMITS_STREAMS);
-        return configured > 0 ? configured : youngBytes() > 0 ? YOUNG_STREAMS_MAX : FOLDERS_MAX;
+    private QueueOptions young(Predicate<StreamName> isOurs) {
+        long chosen = get(ConfigurationKey.ARCHIVE_YOUNG_BYTES);
+        QueueOptions.Choice choice = chosen == ConfigurationKey.YOUNG_AUTO
+                ? QueueOptions.Choice.AUTO
+                : chosen == ConfigurationKey.YOUNG_DEFAULT ? QueueOptions.Choice.DEFAULT : QueueOptions.Choice.SIZE;
+        long bytes = choice == QueueOptions.Choice.SIZE ? chosen : AUTO_YOUNG_BYTES;
+        return new QueueOptions(
+                bytes == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS) ? 0 : bytes,
+                choice,
+                isNewCluster,
+                get(ConfigurationKey.ERASE_WITHIN),
+                SHARED_FILE_BYTES,
+                isOurs);
     }
 
     private ShardOptions.Streams streams(boolean autoCreate) {
@@ -156,7 +166,7 @@ public final class ShardSettings {
                 configuration.streamDefaults(),
                 get(ConfigurationKey.STREAMS_RULES),
                 autoCreate,
-                streamsMax(),
+                get(ConfigurationKey.LIMITS_STREAMS),
                 get(ConfigurationKey.LIMITS_STREAMS_PER_MINUTE));
     }
 

@@ -8,7 +8,9 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -55,6 +57,19 @@ interface ValueForm<T> {
     /** A size, or {@code none} for no limit. */
     static ValueForm<Long> sizeOrNone(String min, String max) {
         return orNone(size(min, max));
+    }
+
+    /** A value of a form, or a word that stands for one. */
+    static ValueForm<Long> orWords(ValueForm<Long> form, Map<String, Long> words) {
+        return text -> {
+            try {
+                Long named = words.get(text);
+                return named == null ? form.read(text) : named;
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        e.getMessage() + ", or " + String.join(" or ", new TreeSet<>(words.keySet())), e);
+            }
+        };
     }
 
     private static ValueForm<Long> orNone(ValueForm<Long> form) {

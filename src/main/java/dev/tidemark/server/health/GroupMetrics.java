@@ -1,9 +1,12 @@
 package dev.tidemark.server.health;
 
 import dev.tidemark.backend.Scrape;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupInfo;
+import dev.tidemark.group.delivery.RestingGroups;
 import dev.tidemark.group.delivery.ShardGroups;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -22,15 +25,23 @@ final class GroupMetrics {
     private GroupMetrics() {}
 
     static void measure(ShardGroups groups, Scrape out) {
-        List<Future<List<GroupInfo>>> asked =
-                groups.streams().stream().map(groups::measure).toList();
+        List<Future<List<GroupInfo>>> asked = new ArrayList<>();
+        long withoutFigures = 0;
+        for (StreamName stream : groups.streams()) {
+            RestingGroups.Known resting = groups.resting.of(stream);
+            if (resting == null || !resting.figures().isEmpty()) {
+                asked.add(resting == null ? groups.measure(stream) : Future.succeededFuture(resting.figures()));
+            } else {
+                withoutFigures += resting.count();
+            }
+        }
         await(Future.join(asked));
         List<List<GroupInfo>> known =
                 asked.stream().filter(Future::succeeded).map(Future::result).toList();
         out.gauge(
                 "tidemark_groups",
                 "Consumer groups",
-                known.stream().mapToLong(List::size).sum());
+                withoutFigures + known.stream().mapToLong(List::size).sum());
         out.gauge(
                 "tidemark_groups_unknown_streams",
                 "Streams whose groups couldn't be looked at for this answer",

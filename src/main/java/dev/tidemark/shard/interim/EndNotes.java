@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -213,14 +214,17 @@ public final class EndNotes {
 
     /** Writes all ends anew, if the next owner couldn't trust them. One call at a time. */
     public Future<Void> vouch() {
-        // A stream that moves is awake before it leaves the young ones, so those come first.
-        return voucher.renew(
-                () -> shard.retell().compose(told -> checkRegistry()),
-                () -> writeAll(shard.youngNames())
-                        .compose(young -> writeAll(shard.awake().stream()
-                                .filter(stream -> !stream.mayBecomeIdle())
-                                .map(stream -> stream.name().value())
-                                .iterator())));
+        // A stream is awake before it leaves the young ones, so those come first. One that rests meanwhile writes its
+        // own end.
+        return voucher.renew(() -> shard.retell().compose(told -> checkRegistry()), () -> {
+            Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
+            return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
+                    .compose(young -> writeAll(
+                            shard.awake().stream()
+                                    .map(stream -> stream.name().value())
+                                    .iterator(),
+                            written::add));
+        });
     }
 
     /** See {@link Voucher#withdraw}. */
@@ -253,24 +257,24 @@ public final class EndNotes {
                         .collect(Collectors.toSet()));
     }
 
-    private Future<Void> writeAll(Iterator<String> names) {
+    private Future<Void> writeAll(Iterator<String> names, Predicate<KeeperStream> isDue) {
         Promise<Void> done = callers.promise();
-        writeAll(names, done);
+        writeAll(names, isDue, done);
         return done.future();
     }
 
-    private void writeAll(Iterator<String> left, Promise<Void> done) {
+    private void writeAll(Iterator<String> left, Predicate<KeeperStream> isDue, Promise<Void> done) {
         List<Future<Void>> some = new ArrayList<>();
         while (some.size() < AT_ONCE && left.hasNext()) {
             KeeperStream stream = shard.find(new StreamName(left.next()));
-            if (stream != null) {
+            if (stream != null && isDue.test(stream)) {
                 some.add(turns.run(stream.id(), () -> write(stream, false)));
             }
         }
         if (some.isEmpty()) {
             done.complete();
         } else {
-            Future.join(some).onComplete(written -> writeAll(left, done), done::fail);
+            Future.join(some).onComplete(written -> writeAll(left, isDue, done), done::fail);
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.shared.Reunion;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
@@ -27,6 +28,7 @@ import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,7 +71,7 @@ public final class LocalState implements ShardState {
                                 options.young(),
                                 DiskStart.writer(vertx));
                         young.queue().completeIndex();
-                        return new Listed(young, files.without(all, young.queue()));
+                        return new Listed(young, new Reunion(young.queue()).of(all));
                     });
                     Future<LiveLogParts> live = LiveLogParts.open(machine, options.redis(), data)
                             .onSuccess(opened -> steps.undoBy(opened::close));
@@ -131,11 +133,17 @@ public final class LocalState implements ShardState {
         Vertx vertx = machine.vertx();
         TierSync.Options tier = options.tier();
         if (tier == null) {
-            return vertx.executeBlocking(() -> TierStart.withoutTier(data), false);
+            return vertx.executeBlocking(
+                    () -> {
+                        if (isNew(data)) {
+                            SharedFiles.markNew(data);
+                        }
+                        return TierStart.withoutTier(data);
+                    },
+                    false);
         }
         return TierStart.onWorker(vertx, () -> {
-                    boolean isNew = data.reservation().read() == null
-                            && Disk.entries(data.archive()).isEmpty();
+                    boolean isNew = isNew(data);
                     if (isNew) {
                         TierStart.fill(
                                 tier.url(),
@@ -143,6 +151,9 @@ public final class LocalState implements ShardState {
                                 options.streams().defaults(),
                                 data,
                                 machine.clock());
+                        if (Disk.entries(data.archive()).isEmpty()) {
+                            SharedFiles.markNew(data);
+                        }
                     } else {
                         // The time-out below is for a tier that is unreachable, not for a slow start of its client.
                         machine.store(tier.url()).prepare();
@@ -156,6 +167,10 @@ public final class LocalState implements ShardState {
                                 .recover(failure -> failure instanceof TimeoutException
                                         ? Future.succeededFuture(data)
                                         : Future.failedFuture(failure)));
+    }
+
+    private static boolean isNew(DataDirectory data) throws IOException {
+        return data.reservation().read() == null && Disk.entries(data.archive()).isEmpty();
     }
 
     @Override

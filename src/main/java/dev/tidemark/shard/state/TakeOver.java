@@ -4,6 +4,7 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.shared.QueueSuccession;
+import dev.tidemark.archive.shared.Reunion;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
@@ -145,12 +146,15 @@ public final class TakeOver {
                     archive(data),
                     null,
                     claims,
-                    new Found.Young(SharedQueue.none(), List.of(), Set.of(), Position.ZERO));
+                    new Found.Young(
+                            SharedQueue.none(new SharedFiles(data, records, archive(data)), options.young()),
+                            List.of(),
+                            Set.of(),
+                            Position.ZERO));
             return new ClusterState(vertx, nothing, interim.gate(formats), ground -> new FromRedis(ground, interim));
         }
         Found.Young young = Objects.requireNonNull(claiming.young);
-        StreamRecords.Listing folders = new SharedFiles(data, records, archive(data))
-                .without(DiskStart.list(records, machine.clock()), young.queue());
+        StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
         Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
         return new ClusterState(vertx, found, formats, ground -> new WithEnds(ground, epoch));
     }
@@ -227,6 +231,7 @@ public final class TakeOver {
         private volatile String seen = "";
         private volatile @Nullable StopMark mark;
         private volatile Found.@Nullable Young young;
+        private volatile StreamRecords.@Nullable Listing folders;
 
         private final boolean doubted;
         private volatile Future<Boolean> vouched = notAsked();
@@ -333,7 +338,10 @@ public final class TakeOver {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
                 Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
-                young = addRest(data, records);
+                Found.Young rest = addRest(data, records);
+                young = rest;
+                folders = new Reunion(rest.queue())
+                        .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()));
                 mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;
             });
@@ -353,6 +361,7 @@ public final class TakeOver {
                     Objects.requireNonNull(restore).watermarks();
             List<StreamRecord> all = watermarks.keySet().stream()
                     .filter(record -> !record.id().name().isShared())
+                    .filter(record -> !Objects.requireNonNull(young).queue().has(record.id()))
                     .filter(record -> !known.result().containsKey(record.id()))
                     .toList();
             Future<?> done = Future.succeededFuture();

@@ -1,17 +1,23 @@
 package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.Orphans;
 import dev.tidemark.fold.StreamStore;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +30,10 @@ final class ArchiveSurvey implements Orphans.Ports {
     private static final int SURVEYED_AT_ONCE = 64;
 
     private static final long SURVEY_PAUSE_MS = 20;
+    /** The folders of idle streams are looked at slowly, and with a long pause between two rounds. */
+    private static final int IDLE_A_SECOND = 100;
+
+    private static final long IDLE_SURVEY_MS = 600_000;
     /** Time in which the first clients have their streams opened before those of dead processes are folded. */
     private static final long ORPHANS_MS = 2_000;
 
@@ -39,8 +49,19 @@ final class ArchiveSurvey implements Orphans.Ports {
         this.retention = retention;
     }
 
-    /** @param streams a live view */
-    void begin(Collection<? extends LiveStream> streams) {
+    void begin(StreamDirectory directory) {
+        Collection<KeeperStream> streams = directory.view();
+        if (!ground.found().young().own().isEmpty()) {
+            ground.work()
+                    .every(
+                            IDLE_SURVEY_MS,
+                            "the folders of idle streams can't be looked at",
+                            () -> ground.vertx()
+                                    .executeBlocking(
+                                            () -> ground.found().young().queue().bases(), false)
+                                    .compose(folders -> surveyIdle(
+                                            directory, folders.keySet().iterator())));
+        }
         ground.work()
                 .every(
                         BackgroundWork.SELDOM_MS,
@@ -56,11 +77,11 @@ final class ArchiveSurvey implements Orphans.Ports {
      * Looks at the folders of all archives, some at a time, so that a removed file is noticed even if nobody reads. A stream that has lost
      * files, or whose folds fail, is folded: that finds out what is left, or whether all is well again.
      */
-    private Future<?> survey(Deque<LiveStream> left) {
+    private Future<?> survey(Deque<KeeperStream> left) {
         if (left.isEmpty() || isStopping()) {
             return Future.succeededFuture();
         }
-        List<LiveStream> some = Stream.generate(left::remove)
+        List<KeeperStream> some = Stream.generate(left::remove)
                 .limit(Math.min(left.size(), SURVEYED_AT_ONCE))
                 .toList();
         return ground.work()
@@ -69,13 +90,36 @@ final class ArchiveSurvey implements Orphans.Ports {
                 .compose(passed -> survey(left));
     }
 
-    private void look(LiveStream stream) {
+    private Future<?> surveyIdle(StreamDirectory directory, Iterator<StreamId> left) {
+        Promise<Void> done = Promise.promise();
+        surveyIdle(directory, left, done);
+        return done.future();
+    }
+
+    private void surveyIdle(StreamDirectory directory, Iterator<StreamId> left, Promise<Void> done) {
+        if (!left.hasNext() || isStopping()) {
+            done.complete();
+            return;
+        }
+        ground.work()
+                .onWorker(() -> {
+                    for (int i = 0; i < IDLE_A_SECOND && left.hasNext(); i++) {
+                        Optional.ofNullable(directory.find(left.next()))
+                                .filter(KeeperStream::isIdle)
+                                .ifPresent(this::look);
+                    }
+                })
+                .compose(looked -> ground.vertx().timer(1_000))
+                .onComplete(passed -> surveyIdle(directory, left, done), done::fail);
+    }
+
+    private void look(KeeperStream stream) {
         if (isStopping()) {
             return;
         }
         boolean lost = false;
         try {
-            lost = store.look(stream.id());
+            lost = store.look(stream.record());
         } catch (ArchiveException e) {
             LOG.warn("{}", e.getMessage());
         }

@@ -107,7 +107,8 @@ public final class FromRedis implements Storage {
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
         this.streams = streams;
         interim.table.awake().forEach(record -> streams.found(catalog.found(record)));
-        StreamKeys keys = new StreamKeys(ground.liveLog(), stream -> Future.succeededFuture());
+        StreamKeys keys =
+                new StreamKeys(ground.liveLog(), stream -> Future.succeededFuture(), stream -> StreamKeys.Left.ENTRIES);
         var unused = IdleStreams.of(streams, interim.table, keys, ground.ids().ids);
     }
 

@@ -1,8 +1,11 @@
 package dev.tidemark.shard.storage;
 
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.shared.QueueHost;
+import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
@@ -51,7 +54,7 @@ public class OnDisk implements Storage {
     final YoungQueue young;
     final FoldWorkers fold;
     final ArchiveStreamStore folders;
-    private final StreamStore store;
+    final StreamStore store;
 
     /** Null unless Redis is our own. */
     private final @Nullable Scrubbing scrubbing;
@@ -88,16 +91,9 @@ public class OnDisk implements Storage {
         scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
     }
 
-    /**
-     * A small fold mostly waits for the disk, so several lanes help even on one core. A single server with a shared queue has more, because
-     * all its lanes wait for one force. Each lane may hold some slices, so a small heap has fewer.
-     */
+    /** A small fold mostly waits for the disk, so several lanes help even on one core. Each may hold some slices, so a small heap has fewer. */
     private int foldLanes() {
-        long heapBytes = ground.machine().heapBytes();
-        long lanes = young.exist() && ground.options().shards() == 1
-                ? Math.min(16, heapBytes / (64 << 20))
-                : Math.min(4, heapBytes / (128 << 20));
-        return Math.toIntExact(Math.max(2, lanes));
+        return Math.toIntExact(Math.max(2, Math.min(4, ground.machine().heapBytes() / (128 << 20))));
     }
 
     /** Number of trims side by side. Each ends by reading an entry, which may be large. */
@@ -131,7 +127,23 @@ public class OnDisk implements Storage {
         return SafeMark.NOT_NEEDED;
     }
 
-    /** Comes before an idle stream loses its keys. */
+    /** True if the tier has a folder up to a position, or if there is no tier. */
+    boolean tierHas(StreamId folder, Position through) {
+        return true;
+    }
+
+    /** A folder with its older events from the tier. */
+    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
+        return folder;
+    }
+
+    /** Programs may read the keys of a stream, unless the operator has chosen a size for young streams and this one has no folder. */
+    StreamKeys.Left leftInRedis(KeeperStream stream) {
+        boolean keepsKeys = young.queue().options().isAuto() || young.queue().hasFolder(stream.id());
+        return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
+    }
+
+    /** Comes before an idle stream leaves the registry. */
     Future<Void> beforeRest(KeeperStream stream) {
         return Future.succeededFuture();
     }
@@ -204,7 +216,7 @@ public class OnDisk implements Storage {
                     folders.found(entry);
                     streams.found(entry);
                 });
-        young.addTo(streams, folders, new StreamKeys(ground.liveLog(), this::beforeRest));
+        young.addTo(streams, new StreamKeys(ground.liveLog(), this::beforeRest, this::leftInRedis), new ForQueue());
     }
 
     @Override
@@ -225,8 +237,8 @@ public class OnDisk implements Storage {
         work.every(
                 ground.options().keeperLimits().idleMs(),
                 "the files of unused streams can't be closed",
-                () -> work.onWorker(found.archive()::closeUnused));
-        new ArchiveSurvey(ground, store, fold, retention()).begin(streams().view());
+                () -> work.onWorker(this::closeUnused));
+        new ArchiveSurvey(ground, store, fold, retention()).begin(streams());
         if (scrubbing != null) {
             work.every(BackgroundWork.OFTEN_MS, "deleted streams can't be removed from Redis's files", scrubbing::look);
         }
@@ -240,8 +252,28 @@ public class OnDisk implements Storage {
                 BackgroundWork.SELDOM_MS,
                 "the groups of deleted streams can't be removed",
                 () -> work.awaited(journals.deleteStrays(found.listing()::isUnreadable)));
-        young.beginUpkeep(prunable());
+        young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
+    }
+
+    private void closeUnused() {
+        Archive archives = ground.found().archive();
+        archives.closeUnused();
+        if (young.queue().exists()) {
+            archives.forgetClosed(
+                    stream -> young.queue().has(stream) && !streams().isAwake(stream.name()));
+        }
+    }
+
+    @Override
+    public long sharedBytes() {
+        SharedQueue queue = young.queue();
+        long ofAwake = queue.folderBytes() == 0
+                ? 0
+                : streams().view().stream()
+                        .mapToLong(stream -> queue.folderBytes(stream.id()))
+                        .sum();
+        return queue.bytes() + Math.max(0, queue.folderBytes() - ofAwake);
     }
 
     // ---- while the shard runs
@@ -275,7 +307,59 @@ public class OnDisk implements Storage {
         }
     }
 
+    private final class ForQueue implements QueueHost {
+        @Override
+        public Runnable beginMove(StreamId id) {
+            KeeperStream stream = young.idle().beginMove(id);
+            return () -> {
+                folders.found(stream.entry());
+                stream.stored();
+            };
+        }
+
+        @Override
+        public boolean isPlain(StreamId id) {
+            KeeperStream stream = streams().find(id);
+            return stream != null
+                    && !stream.isMerged()
+                    && !id.generation().isAdopted()
+                    && stream.settings().arrivesInOrder()
+                    && !stream.snapshot(0).hasWindow();
+        }
+
+        @Override
+        public boolean isCopied(StreamId folder, Position through) {
+            return tierHas(folder, through) || prunable().of(folder).equals(Position.MAX);
+        }
+
+        @Override
+        public Position earliest(StreamId id, ArchiveReader folder) {
+            KeeperStream stream = streams().find(id);
+            return (stream == null ? folder : withTier(stream, folder)).earliest();
+        }
+    }
+
     private final class ForRest implements IdleRound.Archives {
+        @Override
+        public boolean mayRest(KeeperStream stream) {
+            StreamId id = stream.id();
+            SharedQueue queue = young.queue();
+            boolean isDirect = !queue.has(id);
+            if (isDirect && (!queue.writesPieces() || !stream.settings().arrivesInOrder())) {
+                return false;
+            }
+            Position base = isDirect ? null : queue.base(id);
+            if (base != null && !tierHas(id, base)) {
+                return false;
+            }
+            if (stream.name().isJournal() || (!isDirect && leftInRedis(stream) == StreamKeys.Left.NOTHING)) {
+                return true;
+            }
+            return ground.options().measured().stream().noneMatch(stream.name().value()::startsWith)
+                    && (fold.status(stream).firstLive().equals(Position.ZERO)
+                            || young.idle().isCrowded());
+        }
+
         @Override
         public Future<Position> foldAll(LiveStream stream) {
             return fold.foldAll(stream);

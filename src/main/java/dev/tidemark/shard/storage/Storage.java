@@ -148,6 +148,11 @@ public interface Storage extends LastOwner {
 
     FoldFigures foldFigures();
 
+    /** Bytes on disk that belong to no stream that is awake. */
+    default long sharedBytes() {
+        return 0;
+    }
+
     default Optional<TierSync> tier() {
         return Optional.empty();
     }

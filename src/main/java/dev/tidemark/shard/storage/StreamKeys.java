@@ -3,6 +3,7 @@ package dev.tidemark.shard.storage;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
@@ -12,9 +13,19 @@ import java.util.function.Function;
 /**
  * Makes and removes the keys of young streams in Redis.
  *
- * @param beforeRest comes before a stream loses its keys
+ * @param beforeRest comes before a stream leaves the registry
+ * @param left tells what an idle stream leaves in Redis
  */
-record StreamKeys(LiveLog liveLog, Function<KeeperStream, Future<Void>> beforeRest) implements IdleStreams.Keys {
+record StreamKeys(LiveLog liveLog, Function<KeeperStream, Future<Void>> beforeRest, Function<KeeperStream, Left> left)
+        implements IdleStreams.Keys {
+    enum Left {
+        NOTHING,
+        /** Its empty live log and its seam, which programs may read. */
+        KEYS,
+        /** Its entries too. */
+        ENTRIES
+    }
+
     @Override
     public Future<Void> wake(StreamRecord stream, Position watermark) {
         return liveLog.wake(stream.id(), RecordText.description(stream), watermark);
@@ -27,6 +38,11 @@ record StreamKeys(LiveLog liveLog, Function<KeeperStream, Future<Void>> beforeRe
 
     @Override
     public Future<Void> rest(KeeperStream stream, Position watermark) {
-        return beforeRest.apply(stream).compose(noted -> liveLog.rest(stream.id(), watermark));
+        StreamId id = stream.id();
+        return beforeRest.apply(stream).compose(noted -> switch (left.apply(stream)) {
+            case NOTHING -> liveLog.rest(id, watermark);
+            case KEYS -> liveLog.trim(stream.stripe(0), watermark.next()).compose(trimmed -> liveLog.leaveRegistry(id));
+            case ENTRIES -> liveLog.leaveRegistry(id);
+        });
     }
 }

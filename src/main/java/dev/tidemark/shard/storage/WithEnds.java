@@ -72,6 +72,12 @@ public final class WithEnds extends WithTier {
         ends.copied(stream);
     }
 
+    /** An interim owner loads the groups from Redis. */
+    @Override
+    StreamKeys.Left leftInRedis(KeeperStream stream) {
+        return stream.name().isJournal() ? StreamKeys.Left.ENTRIES : super.leftInRedis(stream);
+    }
+
     @Override
     Future<Void> beforeRest(KeeperStream stream) {
         return ends.rest(stream);

@@ -1,7 +1,11 @@
 package dev.tidemark.shard.storage;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
@@ -17,9 +21,12 @@ import dev.tidemark.tier.owner.TierUpload;
 import dev.tidemark.tier.sync.TierStop;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -77,7 +84,8 @@ public class WithTier extends OnDisk {
                 new StreamVisits(streams.view(), ground.machine().visitsMax());
         visits = ofUploads;
         streams.watchStorage(ofUploads::changed);
-        if (young.exist() && Objects.requireNonNull(ground.options().tier()).required()) {
+        if (young.isPossible()
+                && Objects.requireNonNull(ground.options().tier()).required()) {
             streams.watchStorage(this::awaitCopy);
         }
     }
@@ -135,6 +143,16 @@ public class WithTier extends OnDisk {
     @Override
     SafeMark prunable() {
         return tier.prunable();
+    }
+
+    @Override
+    boolean tierHas(StreamId folder, Position through) {
+        return tier.has(folder, through);
+    }
+
+    @Override
+    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
+        return tier.over(folder, stream, SafeMark.NOT_NEEDED);
     }
 
     /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */
@@ -206,16 +224,45 @@ public class WithTier extends OnDisk {
         }
 
         @Override
-        public TierUpload.Source source(LiveStream stream) {
+        public List<TierUpload.Source> sources(LiveStream stream) {
             StreamId id = stream.id();
-            return young.queue().has(id)
-                    ? young.source().orElseThrow()
-                    : new TierUpload.Source(
-                            id,
-                            stream.settings(),
-                            () -> archive(id),
-                            folders.revision(id),
-                            stream.archiveCut().segments());
+            List<TierUpload.Source> sources = new ArrayList<>();
+            boolean isYoung = young.queue().has(id);
+            if (!isYoung || young.queue().hasFolder(id)) {
+                sources.add(new TierUpload.Source(
+                        id,
+                        stream.settings(),
+                        () -> store.folder(id),
+                        ((KeeperStream) stream).record().revision(),
+                        stream.archiveCut().segments()));
+            }
+            if (isYoung) {
+                young.source().ifPresent(sources::add);
+            }
+            return sources;
+        }
+
+        @Override
+        public Map<StreamId, ArchiveCount> idleFolders() {
+            Map<StreamId, ArchiveCount> bases = young.queue().bases();
+            bases.keySet().removeIf(stream -> WithTier.this.streams().isAwake(stream.name()));
+            return bases;
+        }
+
+        @Override
+        public boolean isPruned(StreamId folder) {
+            Path path = Archive.folderOf(ground.found().data().archive(), folder);
+            return !Pruning.noted(path).last.equals(Position.ZERO);
+        }
+
+        @Override
+        public @Nullable LiveStream wake(StreamId stream) {
+            return young.idle().wake(stream);
+        }
+
+        @Override
+        public void buryInQueue(StreamId stream) {
+            young.queue().finishBurying(stream);
         }
 
         @Override
@@ -225,7 +272,7 @@ public class WithTier extends OnDisk {
 
         @Override
         public SafeMark withYoung(SafeMark ofSources) {
-            return young.withYoung(ofSources);
+            return young.withYoung(ofSources, WithTier.this::tierHas);
         }
 
         @Override

@@ -1,35 +1,42 @@
 package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.shared.QueueHost;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
-import dev.tidemark.catalog.CatalogEntry;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.retention.IdleRound;
 import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.state.Found;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.owner.TierUpload;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,20 +45,24 @@ import org.slf4j.LoggerFactory;
 final class YoungQueue {
     private static final Logger LOG = LoggerFactory.getLogger(YoungQueue.class);
     private static final StreamSettings QUEUE = StreamSettings.DEFAULT.with(SharedFiles.SETTINGS);
-
     private static final long BEAT_MS = 500;
+    /** The pause in which folds gather for one force, and the part of {@code fold_max_lag} that it may take. */
+    private static final long ROUND_MS_MAX = 1_000;
+
+    private static final int ROUND_PART = 10;
 
     private final Storage.Ground ground;
     private final Found found;
     private final SharedQueue queue;
     private final LiveLog liveLog;
-
-    /** Null if there is no queue. */
+    /** Null if there will be no queue. */
     private final @Nullable StreamId queueId;
 
     private volatile @Nullable IdleStreams idle;
-
+    private volatile @Nullable IdleRound round;
     private volatile boolean isRegistered;
+    /** The things that begin with the queue, which a small server never gets. On the shard's context. */
+    private final List<Runnable> withQueue = new ArrayList<>();
 
     YoungQueue(Storage.Ground ground) {
         this.ground = ground;
@@ -66,52 +77,72 @@ final class YoungQueue {
         return queue;
     }
 
-    boolean exist() {
+    /** True if the shard has a queue, or may get one. */
+    boolean isPossible() {
         return queueId != null;
+    }
+
+    IdleStreams idle() {
+        return Objects.requireNonNull(idle);
+    }
+
+    private void withQueue(Runnable begin) {
+        if (queue.exists()) {
+            begin.run();
+        } else {
+            withQueue.add(begin);
+        }
     }
 
     // ---- start
 
     /** Adds the young streams to a directory. Those that the previous process may have had open are awake, so that their rest is folded. */
-    void addTo(StreamDirectory directory, ArchiveStreamStore folders, StreamKeys keys) {
-        if (!exist()) {
+    void addTo(StreamDirectory directory, StreamKeys keys, QueueHost host) {
+        if (!isPossible()) {
             return;
         }
         ShardIds ids = ground.ids();
+        TierSync.Options tier = ground.options().tier();
         IdleStreams all = IdleStreams.of(directory, queue, keys, ids.ids);
+        all.leaveDiskAfter(tier == null ? Units.NONE : tier.localMaxAgeMs());
         idle = all;
-        LOG.info("streams in the shared queue: {}", all.count());
-
+        if (queue.exists()) {
+            LOG.info("streams in the shared queue: {}", all.count());
+        }
         Set<Generation> registered = found.young().registered();
         for (StreamRecord stream :
                 queue.streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
             all.foundAwake(stream.id().name(), registered.contains(stream.id().generation()));
         }
-        queue.onMove(stream -> {
-            CatalogEntry entry = all.beginMove(stream);
-            return () -> folders.found(entry);
-        });
+        queue.host(host);
     }
 
     /** Lets streams become idle, and gives the end of that. */
     Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifeRound lives, EventLoop loop) {
-        IdleStreams all = idle;
-        if (all == null) {
+        if (!isPossible()) {
             return () -> {};
         }
-        IdleRound round = new IdleRound(
-                all, ground.keepers(), archives, ground.options().keeperLimits().idleMs(), loop, ground.clock());
-        all.watch(round::changed);
-        all.watch(lives::changed);
-        lives.watchAlways();
-        streams.view().forEach(round::changed);
-        round.start();
-        return round::stop;
+        withQueue(() -> {
+            IdleRound rests = new IdleRound(
+                    idle(),
+                    ground.keepers(),
+                    archives,
+                    ground.options().keeperLimits().idleMs(),
+                    loop,
+                    ground.clock());
+            round = rests;
+            idle().watch(rests::changed);
+            idle().watch(lives::changed);
+            lives.watchAlways();
+            streams.view().forEach(rests::changed);
+            rests.start();
+        });
+        return () -> Optional.ofNullable(round).ifPresent(IdleRound::stop);
     }
 
     /** See {@link IdleRound.Archives#hasForGood}. */
     boolean hasForGood(StreamId id, SafeMark copied) {
-        return queue.isIndexed(id) && !queue.hasLost(id) && isCopied(id, copied);
+        return queue.isSettled(id) && isCopied(id, copied);
     }
 
     /** True if the tier has the newest entry of a stream. */
@@ -122,18 +153,42 @@ final class YoungQueue {
     // ---- upkeep
 
     /** @param prunable nothing above this mark leaves the queue */
-    void beginUpkeep(SafeMark prunable) {
-        if (!exist()) {
+    void beginUpkeep(StreamDirectory streams, StreamStore store, RetentionVerticle retention, SafeMark prunable) {
+        if (!isPossible()) {
             return;
         }
+        withQueue(() -> {
+            gatherFolds(retention);
+            repeat(streams, store, prunable);
+        });
+        new QueueAdmission(ground, streams, () -> {
+                    withQueue.forEach(Runnable::run);
+                    withQueue.clear();
+                })
+                .start();
+    }
+
+    private void gatherFolds(RetentionVerticle retention) {
+        long roundMs = Math.max(1, Math.min(ROUND_MS_MAX, ground.options().foldMaxLagMs() / ROUND_PART));
+        Context context = ground.vertx().getOrCreateContext();
+        retention.foldEarlierBy(roundMs);
+        queue.pauseRounds(write ->
+                context.runOnContext(there -> ground.vertx().setTimer(roundMs, timer -> write.run())));
+    }
+
+    private void repeat(StreamDirectory streams, StreamStore store, SafeMark prunable) {
         BackgroundWork work = ground.work();
-        work.every(BackgroundWork.SELDOM_MS, "new streams still get folders", () -> admit(ground.formats()));
         work.onWorker(this::planAll).onFailure(failure -> LOG.error("the times of idle streams aren't known", failure));
         work.every(
                 BEAT_MS,
                 "the shared queue can't be tended",
                 () -> work.untilDone(() -> tend(prunable, ground.disk().spareBytes())));
         work.every(BEAT_MS, "the shared queue can't be named in Redis", this::register);
+        work.every(BackgroundWork.OFTEN_MS, "streams can't move to their folders", () -> {
+            Promise<Void> done = Promise.promise();
+            work.onWorker(queue::lookAtMoves).onComplete(looked -> moveNext(streams, store, done));
+            return done.future();
+        });
         Callable<?> looking = () -> {
             look();
             return queue;
@@ -142,6 +197,25 @@ final class YoungQueue {
                 BackgroundWork.SELDOM_MS,
                 "the shared queue can't be looked at",
                 () -> work.awaited(ground.vertx().executeBlocking(looking, false)));
+    }
+
+    /** One stream at a time, because the streams of a fleet fill together, and folds must go on. The next fold asks again after a failure. */
+    private void moveNext(StreamDirectory streams, StreamStore store, Promise<Void> done) {
+        StreamId next = ground.work().isStopping() ? null : queue.takeDueMove();
+        if (next == null) {
+            done.complete();
+            return;
+        }
+        Context context = ground.vertx().getOrCreateContext();
+        ground.work()
+                .awaited(streams.whileOpen(next, () -> store.tend(next)))
+                .onComplete(moved -> context.runOnContext(there -> {
+                    if (moved.succeeded() || Problem.isNotFound(moved.cause())) {
+                        moveNext(streams, store, done);
+                    } else {
+                        done.fail(moved.cause());
+                    }
+                }));
     }
 
     /**
@@ -157,18 +231,11 @@ final class YoungQueue {
                         .otherwiseEmpty();
     }
 
-    /** Lets the queue of a cluster's shard take streams, once all nodes know its format. */
-    private Future<?> admit(FormatGate formats) {
-        return queue.isAdmitted()
-                ? Future.succeededFuture()
-                : formats.begin(StoredFormat.SHARED_QUEUE).onSuccess(begun -> queue.admit(true));
-    }
-
     // ---- upkeep that blocks
 
     private void planAll() {
         queue.sortNames();
-        Objects.requireNonNull(idle).planAll();
+        idle().planAll();
     }
 
     /** See {@link SharedQueue#tend}. */
@@ -199,10 +266,10 @@ final class YoungQueue {
     }
 
     /** See {@link TierSync.Ports#withYoung}. */
-    SafeMark withYoung(SafeMark ofSources) {
+    SafeMark withYoung(SafeMark ofSources, BiPredicate<StreamId, Position> tierHas) {
         StreamId id = queueId;
         return id == null
                 ? ofSources
-                : stream -> Position.max(queue.copiedOf(stream, ofSources.of(id)), ofSources.of(stream));
+                : stream -> Position.max(queue.copiedOf(stream, ofSources.of(id), tierHas), ofSources.of(stream));
     }
 }

@@ -21,9 +21,6 @@ final class StreamUpload {
     /** Bytes of local files that make a stream due at once. */
     private static final long BYTES_DUE = 32 << 20;
 
-    /** Entries that make the shared queue due at once. Its streams may be waiting to become idle. */
-    private static final long ENTRIES_DUE = 1_000;
-
     private final TierObjects objects;
     private final boolean filesLeave;
     private final SegmentRetention retention;
@@ -118,19 +115,9 @@ final class StreamUpload {
         }
     }
 
-    /** Number of entries that the copy of the shared queue lacks, or more; 0 for a stream. */
-    private long newEntries() {
-        return id().name().isShared()
-                ? archive().readableThrough().ms() - objects.through(id()).ms()
-                : 0;
-    }
-
     /** True if the next segment must not wait for its age. */
     boolean isUrgent() {
-        return goesOn
-                || newBytes() >= BYTES_DUE
-                || newEntries() >= ENTRIES_DUE
-                || source.awaited().isAfter(objects.through(id()));
+        return goesOn || newBytes() >= BYTES_DUE || source.awaited().isAfter(objects.through(id()));
     }
 
     /** Notes that the segment of {@link #storeSegment}, which began at {@code beganNs}, counts now. */

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
 import dev.tidemark.tier.StopMark;
@@ -326,7 +327,10 @@ class TierObjects {
             }
             StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
-            writer.admit(packer.format());
+            // The shared queue may have begun a newer format since its record was stored.
+            writer.admit(Math.max(
+                    packer.format(),
+                    StreamObjects.isOfQueue(objects.folder()) ? FormatMark.neededFor(recordOf(archive)) : 1));
             figures.sends(stored.bytes());
             try {
                 writer.put(stored.name(), file);

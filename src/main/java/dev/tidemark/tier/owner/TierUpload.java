@@ -86,6 +86,9 @@ public final class TierUpload {
     /** The failures of streams in the present round. Any thread. */
     private final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
 
+    /** True once the folders of idle streams were compared with the tier. */
+    private boolean knowsIdle;
+
     private long retryAtNs;
     private long retryNs = RETRY_NS_MIN;
 
@@ -125,8 +128,16 @@ public final class TierUpload {
 
         /** The streams for a beat. They include each that has changed since the last call. */
         default Visit next() {
-            return new Visit(all(), List.of(), true);
+            return new Visit(all(), List.of(), List.of(), true);
         }
+
+        /** The idle streams that need a look, as when the tier lacks their folders. Asked once, when the tier is listed. */
+        default Collection<Source> lacking() {
+            return List.of();
+        }
+
+        /** Makes sure that the shared queue tells of a deletion. Otherwise its copy would bring the stream back. */
+        default void buryInQueue(StreamId stream) throws IOException {}
 
         /** The shared queue, if there is one. */
         default Optional<Source> queue() {
@@ -136,8 +147,12 @@ public final class TierUpload {
         }
     }
 
-    /** @param isAll true if each stream that isn't among the present ones was deleted too */
-    public record Visit(Collection<Source> present, Collection<StreamId> deleted, boolean isAll) {}
+    /**
+     * @param idle streams whose folders the tier has, and that don't change until a later visit has them
+     * @param isAll true if each stream that isn't among the present ones was deleted too
+     */
+    public record Visit(
+            Collection<Source> present, Collection<StreamId> deleted, Collection<StreamId> idle, boolean isAll) {}
 
     /** Work on one stream that waits for the store. */
     private interface Step {
@@ -177,7 +192,12 @@ public final class TierUpload {
         long before;
         do {
             before = figures.segments();
-            run(() -> new Visit(sources.all(), List.of(), true), true);
+            run(
+                    () -> {
+                        Visit changed = sources.next();
+                        return new Visit(sources.all(), changed.deleted, changed.idle, changed.isAll);
+                    },
+                    true);
         } while (!stopped && !figures.isReached() && figures.segments() > before);
         due.pause();
     }
@@ -283,8 +303,13 @@ public final class TierUpload {
             Visit visit = next.get();
             boolean first = streams.isEmpty() && !visit.present.isEmpty();
             noteGone(visit);
+            visit.idle.forEach(this::forget);
             visit.present.forEach(this::add);
             objects.load();
+            if (!knowsIdle) {
+                sources.lacking().forEach(this::add);
+                knowsIdle = true;
+            }
             List<StreamUpload> some = due.take(lookAt(List.copyOf(again)), everything);
             again.addAll(some);
             due.tellLag();
@@ -484,6 +509,9 @@ public final class TierUpload {
                 .toList();
         if (!fresh.isEmpty()) {
             objects.load();
+            for (StreamId stream : fresh) {
+                sources.buryInQueue(stream);
+            }
             copyQueue();
             objects.look.now();
             SideBySide.run(

@@ -7,10 +7,9 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.owner.Tier;
-import dev.tidemark.tier.owner.TierUpload;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,18 +150,20 @@ public final class TierStop {
         }
 
         private Optional<StopMark> ifCopied(String reservation) {
-            Map<StreamId, ArchiveCount> ends = new HashMap<>();
             for (LiveStream stream : shard.streams()) {
                 if (!shard.hasAllAcknowledged(stream)) {
                     return none("the tier lacks events of stream " + stream.name());
                 }
             }
-            for (TierUpload.Source source : TierSync.sources(shard)) {
-                ArchiveCount count = source.archive().get().count();
-                if (!tierHas.test(source.id(), count.watermark())) {
-                    return none("the tier lacks events of stream " + source.id().name());
+            Map<StreamId, ArchiveCount> ends = new LinkedHashMap<>(shard.idleFolders());
+            TierSync.sources(shard)
+                    .forEach(source ->
+                            ends.put(source.id(), source.archive().get().count()));
+            for (Map.Entry<StreamId, ArchiveCount> end : ends.entrySet()) {
+                if (!tierHas.test(end.getKey(), end.getValue().watermark())) {
+                    return none(
+                            "the tier lacks events of stream " + end.getKey().name());
                 }
-                ends.put(source.id(), count);
             }
             return Optional.of(StopMark.of(ends, reservation));
         }

@@ -1,5 +1,7 @@
 package dev.tidemark.tier.sync;
 
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.ArchiveSize;
@@ -79,8 +81,21 @@ public final class TierSync {
         /** The streams for a beat, with each whose archive or record has changed since the last call. Some may be deleted. */
         Collection<? extends LiveStream> visit();
 
-        /** The archive of a stream, and the revision of its record. For a young stream, those of the shared queue. */
-        TierUpload.Source source(LiveStream stream);
+        /** The archives with a stream's events: its folder, the shared queue, or both. */
+        List<TierUpload.Source> sources(LiveStream stream);
+
+        /** The folders of the streams that are idle, and their ends. Takes a walk over all young streams. */
+        Map<StreamId, ArchiveCount> idleFolders();
+
+        /** True if older files have left a folder, so that readers must know where its copy begins. Blocks. */
+        boolean isPruned(StreamId folder);
+
+        /** Lets an idle stream be among {@link #streams}; null if it is gone. */
+        @Nullable
+        LiveStream wake(StreamId stream);
+
+        /** Makes sure that the shared queue tells of a deletion, if it has the stream. Blocks. */
+        void buryInQueue(StreamId stream);
 
         /** The shared queue, if there is one. */
         Optional<TierUpload.Source> sharedQueue();
@@ -178,7 +193,9 @@ public final class TierSync {
 
     /** The archives that are copied. */
     static Collection<TierUpload.Source> sources(Ports shard) {
-        return distinct(Stream.concat(shard.streams().stream().map(shard::source), shard.sharedQueue().stream()));
+        return distinct(Stream.concat(
+                shard.streams().stream().flatMap(stream -> shard.sources(stream).stream()),
+                shard.sharedQueue().stream()));
     }
 
     private static Collection<TierUpload.Source> distinct(Stream<TierUpload.Source> sources) {
@@ -197,18 +214,40 @@ public final class TierSync {
         public TierUpload.Visit next() {
             List<TierUpload.Source> present = new ArrayList<>();
             List<StreamId> ended = new ArrayList<>();
+            List<StreamId> idle = new ArrayList<>();
             for (LiveStream stream : shard.visit()) {
                 if (stream.isDeleted()) {
                     ended.add(stream.id());
+                } else if (stream.isIdle()) {
+                    idle.add(stream.id());
                 } else {
-                    present.add(shard.source(stream));
+                    present.addAll(shard.sources(stream));
                     if (required && isUrgent(stream, safe)) {
                         hurried.add(stream);
                     }
                 }
             }
             queue().ifPresent(present::add);
-            return new TierUpload.Visit(distinct(present.stream()), ended, false);
+            return new TierUpload.Visit(distinct(present.stream()), ended, idle, false);
+        }
+
+        @Override
+        public Collection<TierUpload.Source> lacking() {
+            return distinct(shard.idleFolders().entrySet().stream()
+                    .filter(folder ->
+                            !has(folder.getKey(), folder.getValue().watermark()) || shard.isPruned(folder.getKey()))
+                    .flatMap(folder -> Stream.ofNullable(shard.wake(folder.getKey())))
+                    .flatMap(stream -> shard.sources(stream).stream()));
+        }
+
+        @Override
+        public void buryInQueue(StreamId stream) throws IOException {
+            try {
+                shard.buryInQueue(stream);
+            } catch (ArchiveException e) {
+                throw new IOException(
+                        "the shared queue can't note the deletion of " + stream + ": " + e.getMessage(), e);
+            }
         }
 
         @Override
@@ -230,6 +269,11 @@ public final class TierSync {
     /** See {@link Tier#size}. */
     public ArchiveSize size(StreamId stream, long wantedBytes) {
         return tier.size(stream, wantedBytes);
+    }
+
+    /** See {@link TierUpload#has}. */
+    public boolean has(StreamId stream, Position through) {
+        return tier.upload.has(stream, through);
     }
 
     public TierFigures figures() {
@@ -343,7 +387,7 @@ public final class TierSync {
                 reachedNs = clock.monotonicNs();
                 if (required) {
                     hurried.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
-                    tier.upload.now(distinct(hurried.stream().map(shard::source)));
+                    tier.upload.now(distinct(hurried.stream().flatMap(stream -> shard.sources(stream).stream())));
                 }
             }
             return this;
@@ -408,7 +452,7 @@ public final class TierSync {
         return uploads.call(() -> {
                     // One upload serves all clients that were waiting in line.
                     if (!kept.getAsBoolean() && awaited.getAsBoolean()) {
-                        tier.upload.now(List.of(shard.source(stream)));
+                        tier.upload.now(shard.sources(stream));
                     }
                     return this;
                 })

@@ -39,9 +39,9 @@ public final class CopiedEntries {
         }
         Map<String, Position> newest = new HashMap<>();
         heads.forEach((name, head) -> {
-            byte[] body = bodies.get(Summary.decode(head.summary()).body());
-            if (head.kind() == Head.Kind.STREAM && body != null) {
-                Chunk events = events(head.id().generation(), body);
+            byte[] part = bodies.get(Summary.decode(head.summary()).parts().newest());
+            if (head.kind() == Head.Kind.STREAM && part != null) {
+                Chunk events = events(head.id().generation(), part);
                 newest.put(name, events.count() == 0 ? Position.ZERO : events.last());
             }
         });

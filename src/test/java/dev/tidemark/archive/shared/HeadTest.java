@@ -37,19 +37,41 @@ class HeadTest {
     }
 
     private static Summary summary(Random random) {
+        boolean hasPieces = random.nextBoolean();
+        Base base = !hasPieces || random.nextBoolean()
+                ? null
+                : new Base(
+                        position(random),
+                        count(random, number(random)),
+                        random.nextBoolean(),
+                        new Base.Size(number(random), position(random), position(random)));
+        Position first = position(random);
+        Position last = position(random).next();
+        boolean hasProducers = random.nextBoolean();
         return new Summary(
-                number(random),
-                random.nextInt(1 << 20),
-                random.nextInt(65),
-                random.nextInt(1 << 20) - 1,
-                random.nextInt(1 << 20) - 1,
-                position(random),
-                position(random),
-                new StripeCount(number(random), 0, number(random), number(random), number(random)),
-                random.nextBoolean(),
-                random.nextBoolean() ? null : text(random),
+                new Summary.Parts(
+                        number(random),
+                        random.nextInt(1 << 20),
+                        hasPieces ? number(random) : 0,
+                        hasPieces ? 1 + number(random) / 2 : 0,
+                        hasPieces ? random.nextInt(1 << 20) : 0),
+                new Summary.End(
+                        random.nextInt(65),
+                        random.nextInt(1 << 20) - 1,
+                        random.nextInt(1 << 20) - 1,
+                        first,
+                        last,
+                        count(random, base == null ? 0 : base.count().uncounted()),
+                        !hasProducers ? Position.ZERO : hasPieces ? position(random) : first,
+                        !hasProducers ? Position.ZERO : hasPieces ? position(random) : last,
+                        random.nextBoolean() ? null : text(random)),
+                base,
                 position(random),
                 number(random));
+    }
+
+    private static StripeCount count(Random random, long uncounted) {
+        return new StripeCount(number(random), uncounted, number(random), number(random), number(random));
     }
 
     private static StreamRecord record(Random random) {

@@ -124,19 +124,25 @@ final class SimulatedDisk extends Disk {
         }
     }
 
-    /** Changes a byte in the newest entry of the shared queue, if that entry has this text. */
-    static boolean damageQueueEnd(Path root, String text) throws IOException {
-        List<Path> files = rollFiles(root.resolve("archive").resolve(StreamName.SHARED_QUEUE.diskName()));
+    /** Changes a byte of a text in the shared queue, after which the text comes so many more times. With 0, only the newest entry counts. */
+    static boolean damageQueue(Path root, String text, int newer) throws IOException {
+        Path queue = root.resolve("archive").resolve(StreamName.SHARED_QUEUE.diskName());
+        List<Path> files = Files.exists(queue) ? rollFiles(queue) : List.of();
         if (files.isEmpty()) {
             return false;
         }
         try (FileChannel file =
                 FileChannel.open(files.get(files.size() - 1), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             long place = new RollFileHeader(file).lastPlace();
-            byte[] entry = new byte[4 << 10];
-            file.read(ByteBuffer.wrap(entry), place);
-            int at = new String(entry, StandardCharsets.ISO_8859_1).indexOf(text);
-            return at >= 0 && file.write(ByteBuffer.allocate(1), place + at) == 1;
+            long from = newer == 0 ? place : Math.max(0, place - (32 << 10));
+            byte[] entries = new byte[Math.toIntExact(place - from) + (4 << 10)];
+            file.read(ByteBuffer.wrap(entries), from);
+            String all = new String(entries, StandardCharsets.ISO_8859_1);
+            int at = all.lastIndexOf(text);
+            for (int left = newer; left > 0 && at >= 0; left--) {
+                at = all.lastIndexOf(text, at - 1);
+            }
+            return at >= 0 && file.write(ByteBuffer.allocate(1), from + at) == 1;
         }
     }
 

@@ -107,9 +107,9 @@ public final class SimulatedMachine implements Machine {
         disk.close();
     }
 
-    /** See {@link SimulatedDisk#damageQueueEnd}. Comes after the end. */
-    public boolean damageQueueEnd(String text) throws IOException {
-        return SimulatedDisk.damageQueueEnd(remains(), text);
+    /** See {@link SimulatedDisk#damageQueue}. Comes after the end. */
+    public boolean damageQueue(String text, int newer) throws IOException {
+        return SimulatedDisk.damageQueue(remains(), text, newer);
     }
 
     /**
@@ -156,6 +156,11 @@ public final class SimulatedMachine implements Machine {
     @Override
     public int visitsMax() {
         return visitsMax;
+    }
+
+    @Override
+    public int fleetStreams() {
+        return 3;
     }
 
     @Override

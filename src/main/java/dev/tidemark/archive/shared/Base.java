@@ -1,0 +1,63 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.event.id.Position;
+import java.nio.ByteBuffer;
+import java.util.Map;
+
+/**
+ * The end of a stream's folder where its recent part begins. The folder may have more, until the tier has that too. Stored as {@link Fields}
+ * in this order.
+ *
+ * @param isDirect true if folds may have gone to the folder since, so that the row doesn't tell the stream's end
+ * @param size the folder when the stream was last at rest
+ */
+record Base(Position last, StripeCount count, boolean isDirect, Size size) {
+    static final Base EMPTY = new Base(Position.ZERO, StripeCount.NONE, false, Size.NONE);
+
+    /**
+     * The facts that retention and metrics need of a folder that isn't open.
+     *
+     * @param earliest the oldest event, also in the tier
+     * @param earliestOnDisk the oldest event on this disk; {@link Position#ZERO} if no file can leave
+     */
+    record Size(long bytes, Position earliest, Position earliestOnDisk) {
+        static final Size NONE = new Size(0, Position.ZERO, Position.ZERO);
+    }
+
+    static Base at(ArchiveTotals folder, Size size) {
+        return new Base(folder.last, folder.of(0), false, size);
+    }
+
+    Base direct() {
+        return new Base(last, count, true, size);
+    }
+
+    Base with(Size next) {
+        return new Base(last, count, isDirect, next);
+    }
+
+    ArchiveTotals totals() {
+        return ArchiveTotals.of(last, Map.of(0, count));
+    }
+
+    void write(Fields to) {
+        to.position(last).number(count.lastOrdinal()).number(count.uncounted());
+        to.number(count.events()).number(count.lost()).number(count.voided());
+        to.number(isDirect ? 1 : 0).number(size.bytes).position(size.earliest).position(size.earliestOnDisk);
+    }
+
+    static Base read(ByteBuffer from) {
+        return new Base(
+                Fields.position(from),
+                new StripeCount(
+                        Fields.number(from),
+                        Fields.number(from),
+                        Fields.number(from),
+                        Fields.number(from),
+                        Fields.number(from)),
+                Fields.number(from) == 1,
+                new Size(Fields.number(from), Fields.position(from), Fields.position(from)));
+    }
+}

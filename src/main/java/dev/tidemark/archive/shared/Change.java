@@ -1,0 +1,83 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A change of one stream, which the {@link SharedWriter} makes an entry.
+ *
+ * @param next gets the stream's head, or null if it has none; gives the next one, or null if nothing is to be written
+ * @param excerpts null if the entry has none
+ * @param place gives the stream's parts with these excerpts, once their entry is known
+ */
+@SuppressWarnings("ArrayRecordComponent") // the future makes each change unique
+record Change(
+        String name,
+        long generation,
+        Function<@Nullable Head, @Nullable Head> next,
+        byte @Nullable [] excerpts,
+        Place place,
+        CompletableFuture<Void> done) {
+    interface Place {
+        Summary.Parts in(long entry, Summary.Parts before);
+    }
+
+    /** A change of the head alone. */
+    static Change of(String name, long generation, Function<@Nullable Head, @Nullable Head> next) {
+        return new Change(name, generation, next, null, (entry, before) -> before, new CompletableFuture<>());
+    }
+
+    /** An entry that belongs to no stream. */
+    static Change of(Head head) {
+        return of("", 0, none -> head);
+    }
+
+    static Change ofSummary(Row row, UnaryOperator<Summary> next) {
+        return of(row.name, row.generation, living(row, next));
+    }
+
+    static Change ofPiece(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
+        return of(row, living(row, next), excerpts, (entry, before) -> before.withPiece(entry, excerpts.length));
+    }
+
+    /** The excerpts take the place of all parts. */
+    static Change ofBody(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
+        return of(row, living(row, next), excerpts, (entry, before) -> before.withBody(entry, excerpts.length, before));
+    }
+
+    /** The excerpts take the place of the parts that a stream had at some time. Nothing is written if another body has come since. */
+    static Change ofJoin(Row row, byte[] excerpts, Summary.Parts joined) {
+        Function<@Nullable Head, @Nullable Head> unchanged = head -> {
+            Summary.Parts now = head == null || head.kind() != Head.Kind.STREAM
+                    ? null
+                    : Summary.decode(head.summary()).parts();
+            return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? head : null;
+        };
+        return of(row, unchanged, excerpts, (entry, before) -> before.withBody(entry, excerpts.length, joined));
+    }
+
+    private static Change of(Row row, Function<@Nullable Head, @Nullable Head> next, byte[] excerpts, Place place) {
+        return new Change(row.name, row.generation, next, excerpts, place, new CompletableFuture<>());
+    }
+
+    private static Function<@Nullable Head, @Nullable Head> living(Row row, UnaryOperator<Summary> next) {
+        return head -> {
+            if (head == null || head.kind() != Head.Kind.STREAM) {
+                throw Problem.noStream(new StreamName(row.name));
+            }
+            return head.with(next.apply(Summary.decode(head.summary())));
+        };
+    }
+
+    int bytes() {
+        return excerpts == null ? 0 : excerpts.length;
+    }
+
+    Change with(Function<@Nullable Head, @Nullable Head> other) {
+        return new Change(name, generation, other, excerpts, place, done);
+    }
+}

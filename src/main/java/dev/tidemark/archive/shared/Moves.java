@@ -1,0 +1,323 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.StripeCount;
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.archive.store.Splice;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes where a stream's events lie.
+ *
+ * <pre>
+ *   move    the folder gets the recent part, which stays as it is
+ *   raise   the base becomes the folder's end, once the tier has that. The recent part loses the moved events
+ *   leave   the folder gets everything, and the stream is direct. Its row goes once the tier has the folder
+ *   enter   a direct stream gets a row, whose base is the folder's end
+ * </pre>
+ *
+ * These block, and run on the stream's lane of the fold, between its folds. Any thread may ask what is due.
+ */
+final class Moves {
+    private final SharedQueue queue;
+
+    // Guarded by this. The longest waiting come first.
+    private final Set<Row> due = new LinkedHashSet<>();
+    /** Streams whose folders have more than their bases. */
+    private final Set<Row> open = new LinkedHashSet<>();
+
+    private final Deque<Row> copied = new ArrayDeque<>();
+
+    Moves(SharedQueue queue) {
+        this.queue = queue;
+    }
+
+    // ---- what is due
+
+    /** Notes the state of a stream after a fold, or before a rest. */
+    void folded(Row row, Summary summary) {
+        boolean isOpen = isOpen(row, summary);
+        if (isOpen || isLarge(summary)) {
+            synchronized (this) {
+                (isOpen ? open : due).add(row);
+            }
+        }
+    }
+
+    private boolean isLarge(Summary summary) {
+        Summary.Parts parts = summary.parts();
+        return queue.writesPieces() && Math.max(parts.bodyBytes(), parts.pieceBytes()) > queue.bytesMax();
+    }
+
+    /** True if the folder has events above the base. It must have been opened. */
+    boolean isOpen(Row row, Summary summary) {
+        Base base = summary.base();
+        ArchiveAppender folder = base == null ? null : queue.folders.find(row.id());
+        return base != null && folder != null && folder.readableThrough().isAfter(base.last());
+    }
+
+    /** Looks for the open moves that the tier has by now. */
+    void lookAtTier() {
+        List<Row> waiting;
+        synchronized (this) {
+            waiting = copied.isEmpty() ? List.copyOf(open) : List.of();
+        }
+        List<Row> ready = waiting.stream().filter(this::isCopied).toList();
+        synchronized (this) {
+            ready.forEach(open::remove);
+            copied.addAll(ready);
+        }
+    }
+
+    private boolean isCopied(Row row) {
+        ArchiveAppender folder = queue.folders.find(row.id());
+        return !row.isYoung() || folder == null || queue.host().isCopied(row.id(), folder.readableThrough());
+    }
+
+    /** Takes a stream for {@link #tend}; null if none is due. */
+    synchronized @Nullable Row takeDue() {
+        Row next = copied.poll();
+        if (next == null && !due.isEmpty()) {
+            next = due.iterator().next();
+            due.remove(next);
+        }
+        return next;
+    }
+
+    /** Does what is due for a stream. */
+    void tend(Row row) {
+        if (!row.isYoung() || !queue.host().isPlain(row.id())) {
+            return;
+        }
+        Summary summary = Summary.decode(row.summary);
+        var unused = parts(row).folder();
+        if (isOpen(row, summary)) {
+            raiseIfCopied(row);
+        } else if (isLarge(summary)) {
+            move(row);
+        }
+    }
+
+    /**
+     * Only whole files go. So the recent part moves as soon as a folder with all events would lose a file that this one must keep.
+     *
+     * @return the end of that file, if it stays for now; else {@link Position#MAX}
+     */
+    Position beforePrune(Row row, Position olderThan, long bytesMax) {
+        StreamId id = row.id();
+        ArchiveAppender folder = parts(row).folder();
+        Summary summary = Summary.decode(row.summary);
+        if (isOpen(row, summary)) {
+            raiseIfCopied(row);
+        }
+        boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
+        int oldest = folder != null && hasFile
+                ? folder.totals().cycle
+                : summary.end().firstCycle();
+        // A journal is cut each hour, and its outdated records do no harm.
+        if (oldest >= summary.end().lastCycle()
+                || !summary.isCertain()
+                || id.name().isJournal()) {
+            return Position.MAX;
+        }
+        Position oldestEnds =
+                RollFiles.of(queue.rows.record(row.head()).fixed().roll()).last(oldest);
+        long bytes = summary.parts().bytes() + (folder == null ? 0 : folder.bytes());
+        if (!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) {
+            return oldestEnds;
+        }
+        if (queue.writesPieces() && queue.host().isPlain(id)) {
+            move(row);
+        } else {
+            leave(row, new byte[0], UnaryOperator.identity());
+        }
+        return Position.MAX;
+    }
+
+    private ArchiveParts parts(Row row) {
+        return new ArchiveParts(queue, row, row.id());
+    }
+
+    // ---- the recent part stays
+
+    private void move(Row row) {
+        queue.writer().flush();
+        Head head = SharedQueue.living(row.head(), row.id());
+        StreamRecord record = queue.rows.record(head);
+        boolean isFirst = !row.hasFolder();
+        if (!isFirst) {
+            var unused = queue.folder(row.id()).prove();
+        }
+        SmallArchive unmoved = parts(row).unmoved().archive();
+        // Readers learn of a loss with the next event, so both must be on the same side of the base.
+        if (!Summary.decode(row.summary).isCertain() || unmoved.bytes().length == 0) {
+            return;
+        }
+        Runnable ends = queue.host().beginMove(row.id());
+        if (isFirst) {
+            var unused = queue.folders.write(record, head.note(), unmoved.bytes());
+        } else {
+            queue.folders.extend(record, unmoved.bytes());
+        }
+        ends.run();
+        try {
+            raiseIfCopied(row);
+            if (!row.hasFolder()) {
+                queue.writer().now(Change.ofSummary(row, summary -> summary.with(Base.EMPTY)));
+            }
+        } finally {
+            if (!row.hasFolder()) {
+                // The row knows of no folder, and a start would take this one.
+                queue.becomeDirect(row);
+            }
+        }
+    }
+
+    private void raiseIfCopied(Row row) {
+        StreamId id = row.id();
+        ArchiveAppender folder = queue.folder(id);
+        if (!queue.host().isCopied(id, folder.readableThrough())) {
+            synchronized (this) {
+                open.add(row);
+            }
+            return;
+        }
+        var unused = folder.prove();
+        ArchiveTotals end = folder.totals();
+        Summary before = Summary.decode(row.summary);
+        if (!endsWithEvent(folder)) {
+            // A kill has cut a move short.
+            if (before.isCertain() && before.last().isAfter(end.last)) {
+                move(row);
+            }
+            return;
+        }
+        if (end.last.isBefore(before.start().last) || !queue.host().isCopied(id, end.last)) {
+            return;
+        }
+        SmallArchive rest = parts(row)
+                .after(end, splice -> splice.packing(before.end().producersFrom()))
+                .archive();
+        Base base = Base.at(end, size(id, folder, before));
+        queue.writer()
+                .now(Change.ofBody(
+                        row, rest.bytes(), now -> now.with(base).with(now.end().with(rest.totals()))));
+    }
+
+    private static boolean endsWithEvent(ArchiveAppender folder) {
+        StripeCount count = folder.count().of(0);
+        return count.lost() + count.voided() == 0
+                || folder.ordinalsAbove(folder.readableThrough()).values().stream()
+                        .allMatch(above ->
+                                above.ranges().stream().noneMatch(range -> range.last() == count.lastOrdinal()));
+    }
+
+    /** The facts of an open folder, as {@link Base} keeps them. */
+    Base.Size size(StreamId id, ArchiveAppender folder, Summary summary) {
+        boolean hasOlderFile = folder.bytes() > folder.newestFileBytes();
+        Position earliest = queue.host().earliest(id, folder);
+        Base base = summary.base();
+        return new Base.Size(
+                folder.bytes(),
+                earliest.equals(Position.ZERO) && base != null ? base.size().earliest() : earliest,
+                hasOlderFile ? folder.earliest() : Position.ZERO);
+    }
+
+    // ---- to the folder alone, and back
+
+    /**
+     * @param piece the excerpts of the fold under way; may be empty
+     * @param fits throws if they don't follow a summary
+     */
+    void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
+        queue.writer().flush();
+        StreamId id = row.id();
+        Head head = SharedQueue.living(row.head(), id);
+        StreamRecord record = queue.rows.record(head);
+        if (!row.hasFolder()) {
+            byte[] all = followedBy(parts(row).unmoved(), piece, id);
+            var unused = fits.apply(Summary.decode(row.summary));
+            Runnable ends = queue.host().beginMove(id);
+            var unusedFolder = queue.folders.write(record, head.note(), all);
+            ends.run();
+            queue.becomeDirect(row);
+            return;
+        }
+        Runnable ends = queue.host().beginMove(id);
+        noteDirect(row);
+        var unusedEnd = queue.folder(id).prove();
+        byte[] unmoved = parts(row).unmoved().archive().bytes();
+        var unused = fits.apply(Summary.decode(row.summary));
+        // The piece comes later, so that a failure leaves no folder that is ahead of a row in use.
+        queue.folders.extend(record, unmoved);
+        ends.run();
+        queue.becomeDirect(row);
+        queue.folders.extend(record, piece);
+    }
+
+    /** Tells the next start that it must open the folder. A row without a base tells that anyway. */
+    void noteDirect(Row row) {
+        Base base = Summary.decode(row.summary).base();
+        if (base != null && !base.isDirect()) {
+            queue.writer().now(Change.ofSummary(row, now -> now.with(base.direct())));
+        }
+    }
+
+    private static byte[] followedBy(RecentPart.Loaded loaded, byte[] piece, StreamId id) {
+        Splice all = new Splice(id.generation(), loaded.start());
+        all.add(loaded.archive().bytes());
+        all.add(piece);
+        return all.end().bytes();
+    }
+
+    /** Gives a direct stream a row, if it may have one now. */
+    void enter(StreamId id, ArchiveAppender folder) {
+        if (!queue.writesPieces() || !queue.host().isPlain(id)) {
+            return;
+        }
+        Position last = folder.prove();
+        boolean isWhole = last.equals(folder.watermark()) && folder.provenOrdinal(0) <= folder.lastOrdinal(0);
+        if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
+            return;
+        }
+        // The file decides, because the catalog learns of a change later.
+        StreamRecord record = queue.folders.record(id);
+        if (record.deleted()) {
+            return;
+        }
+        ArchiveTotals end = folder.totals();
+        Finish finish = record.life() == null ? null : finishOf(folder);
+        Position first = folder.earliest();
+        int firstCycle = first.equals(Position.ZERO)
+                ? RollFiles.NONE
+                : RollFiles.of(record.fixed().roll()).cycleOf(first);
+        Summary.End known = Summary.End.of(0, firstCycle, first, end, finish == null ? null : finish.reason());
+        Position proven = folder.provenThrough().isAfter(last) ? folder.provenThrough() : Position.ZERO;
+        Base base = Base.at(end, size(id, folder, Summary.EMPTY));
+        queue.enter(id, head -> {
+            Summary.Parts old = head == null
+                    ? Summary.Parts.NONE
+                    : Summary.decode(head.summary()).parts();
+            return Head.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
+        });
+    }
+
+    private static @Nullable Finish finishOf(ArchiveReader folder) {
+        Chunk last = folder.readReverse(Position.MAX, Position.ZERO, 1, 1).events();
+        return last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));
+    }
+}

@@ -1,0 +1,71 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.Position;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The excerpts of the fold under way, which begin with a waypoint. One thread. */
+final class Piece {
+    /** The archive that the piece goes on from. */
+    final Summary before;
+
+    private final SmallArchive.Longer excerpts;
+    private final int firstCycle;
+    private Position first = Position.ZERO;
+    private Position lostThrough = Position.ZERO;
+    private @Nullable Finish finish;
+
+    Piece(Generation generation, Summary before, int firstCycle) {
+        this.before = before;
+        this.firstCycle = firstCycle;
+        excerpts = SmallArchive.after(generation, before.end().totals());
+    }
+
+    /** The totals of the archive with this piece. Nobody changes them. */
+    ArchiveTotals totals() {
+        return excerpts.totals();
+    }
+
+    void events(int cycle, List<Slice> slices) {
+        excerpts.events(cycle, slices);
+        first = first.equals(Position.ZERO) ? slices.get(0).first() : first;
+        finish = Finish.atEnd(slices);
+    }
+
+    void missing(int cycle, OrdinalRange ordinals, boolean lost, Position after, Position through) {
+        excerpts.missing(cycle, ordinals, lost, after, through);
+        lostThrough = lost ? Position.max(lostThrough, through) : lostThrough;
+    }
+
+    void producers(int cycle, Map<Integer, List<StoredRequest>> requests) {
+        excerpts.producers(cycle, requests);
+    }
+
+    /** Called once. */
+    byte[] end() {
+        return excerpts.end().bytes();
+    }
+
+    /**
+     * The summary with this piece's events, and the parts that it had.
+     *
+     * @throws ArchiveException if the archive has lost its end since the piece began
+     */
+    Summary addTo(Summary now) {
+        if (!now.last().equals(before.last())
+                || now.count().lastOrdinal() != before.count().lastOrdinal()) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.DAMAGED, "the shared queue lacks what it held before this fold");
+        }
+        return now.folded(totals(), first, firstCycle, lostThrough, finish == null ? null : finish.reason());
+    }
+}

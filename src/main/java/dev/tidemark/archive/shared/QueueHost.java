@@ -1,0 +1,35 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+
+/** The things that a shared queue asks of its shard. Any thread; nothing blocks. */
+public interface QueueHost {
+    /** A shard without a tier, whose streams leave the queue when they move. */
+    QueueHost NONE = new QueueHost() {};
+
+    /**
+     * Comes before events go to a folder, and may refuse by an exception.
+     *
+     * @return runs once the folder has them, before the stream is direct
+     */
+    default Runnable beginMove(StreamId stream) {
+        return () -> {};
+    }
+
+    /** True if a stream's events arrive in their final order, and it is neither adopted nor a member. */
+    default boolean isPlain(StreamId stream) {
+        return false;
+    }
+
+    /** True if the tier has a folder up to a position, or if nothing waits for the tier. */
+    default boolean isCopied(StreamId folder, Position through) {
+        return true;
+    }
+
+    /** The oldest event of an open folder, also in the tier; {@link Position#ZERO} if there is none, or if that isn't known. */
+    default Position earliest(StreamId stream, ArchiveReader folder) {
+        return folder.earliest();
+    }
+}

@@ -1,0 +1,154 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the folders that a start has found together with the rows of the shared queue. A kill may have come between a write of the one and
+ * of the other, and a tier has copies of different ages. All calls block, and come before anybody uses the streams.
+ */
+public final class Reunion {
+    private static final Logger LOG = LoggerFactory.getLogger(Reunion.class);
+
+    private final SharedQueue queue;
+
+    public Reunion(SharedQueue queue) {
+        this.queue = queue;
+    }
+
+    /** The listing without the queue's own folders, and without those whose rows decide. The queue's tombstones are among the unfinished ones. */
+    public StreamRecords.Listing of(StreamRecords.Listing found) {
+        List<StreamRecord> streams = new ArrayList<>();
+        List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
+        for (StreamRecord folder : found.streams()) {
+            StreamRecord counts = folder.id().name().isShared() ? null : meet(folder);
+            if (counts != null) {
+                (counts.deleted() ? unfinished : streams).add(counts);
+            }
+        }
+        unfinished.forEach(folder -> meetDeleted(folder.id()));
+        unfinished.addAll(queue.tombstones());
+        Set<String> mended = addMissingFolders(found.streams());
+        List<StreamRecords.BadRecord> bad = found.bad().stream()
+                .filter(one -> !mended.contains(String.valueOf(one.folder().getFileName())))
+                .toList();
+        return new StreamRecords.Listing(streams, unfinished, found.absent(), bad);
+    }
+
+    /**
+     * Decides between a folder and a row of the same name.
+     *
+     * @return the record of a direct stream, a tombstone if a newer stream has the name; null if the row decides
+     */
+    public @Nullable StreamRecord meet(StreamRecord folder) {
+        if (queue.hasTombstone(folder.id())) {
+            return folder.tombstone();
+        }
+        Row row = queue.rows.find(folder.id().name().value());
+        if (row == null) {
+            return folder;
+        }
+        Head head = row.head();
+        StreamRecord young = queue.rows.record(head);
+        if (!young.id().equals(folder.id())) {
+            if (young.createdMs() > folder.createdMs()) {
+                return folder.tombstone();
+            }
+            queue.rows.apply(row.entry, head.tombstone());
+            return folder;
+        }
+        StreamRecord newer = folder.revision() > young.revision() ? folder : young;
+        try {
+            if (folder.revision() < young.revision()) {
+                queue.folders.put(young);
+            } else if (folder.revision() > young.revision()) {
+                queue.rows.apply(row.entry, head.with(folder));
+                queue.compactSoon();
+            }
+            settle(row, newer);
+        } catch (ArchiveException e) {
+            LOG.warn("{} stays as the shared queue has it: {}", young.id(), e.getMessage());
+        }
+        return row.isDirect ? newer : null;
+    }
+
+    /** Opens the folder only if the row may not tell the stream's end. */
+    private void settle(Row row, StreamRecord record) {
+        Summary summary = Summary.decode(row.summary);
+        Base base = summary.base();
+        ArchiveAppender folder = queue.folders.of(record);
+        if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
+            return;
+        }
+        folder.open();
+        if (!summary.isBeyond(folder.totals())) {
+            try {
+                queue.moves.noteDirect(row);
+            } finally {
+                if (base == null || base.isDirect() || isAhead(folder.totals(), summary)) {
+                    queue.becomeDirect(row);
+                }
+            }
+        } else if (base != null) {
+            queue.moves.leave(row, new byte[0], UnaryOperator.identity());
+        } else {
+            SmallArchive all =
+                    new ArchiveParts(queue, row, record.id()).unmoved().archive();
+            if (all.totals().lastOrdinal(0) > folder.lastOrdinal(0)) {
+                var unused = queue.folders.write(record, row.head().note(), all.bytes());
+            }
+            queue.becomeDirect(row);
+        }
+    }
+
+    private static boolean isAhead(ArchiveTotals folder, Summary summary) {
+        return folder.lastOrdinal(0) > summary.count().lastOrdinal();
+    }
+
+    /** Takes the tombstone of a folder. A kill may have kept that from the queue. */
+    private void meetDeleted(StreamId folder) {
+        Row row = queue.row(folder);
+        if (row != null) {
+            row.endedInFolder = true;
+            row.lacksTombstone = row.kind == Head.Kind.STREAM;
+            queue.rows.apply(row.entry, row.head().tombstone());
+        }
+    }
+
+    /** Writes the records of folders that rows name, and that weren't found. Gives their generations. */
+    private Set<String> addMissingFolders(List<StreamRecord> found) {
+        Set<Long> there =
+                found.stream().map(record -> record.id().generation().number()).collect(Collectors.toSet());
+        Set<String> added = new HashSet<>();
+        for (Row row : queue.rows.streams()) {
+            if (row.isYoung() && row.hasFolder() && !there.contains(row.generation)) {
+                if (!Summary.decode(row.summary).start().last.equals(Position.ZERO)) {
+                    LOG.error(
+                            "the folder of {} or its record is missing: readers get a gap for what it lacks", row.id());
+                }
+                try {
+                    queue.folders.put(queue.rows.record(row.head()));
+                    added.add(row.id().generation().toString());
+                } catch (ArchiveException e) {
+                    LOG.error("{} can't be used: {}", row.id(), e.getMessage());
+                }
+            }
+        }
+        return added;
+    }
+}

@@ -1,0 +1,76 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.runtime.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups that were dropped from memory because nobody uses them or their streams. Metrics count them without loading them again. Any
+ * thread.
+ */
+public final class RestingGroups {
+    /** Most groups whose figures are kept, and as many again that are behind. */
+    private static final int FIGURES_MAX = 1_000;
+
+    /**
+     * The groups of one stream.
+     *
+     * @param figures empty if too many others have theirs
+     * @param sinceMs monotonic
+     */
+    private record Resting(int count, List<GroupInfo> figures, long sinceMs) {}
+
+    private static final Resting ONE = new Resting(1, List.of(), 0);
+
+    private final Clock clock;
+    private final Map<String, Resting> streams = new ConcurrentHashMap<>();
+    private final AtomicInteger figures = new AtomicInteger();
+
+    RestingGroups(Clock clock) {
+        this.clock = clock;
+    }
+
+    void add(StreamName stream, List<GroupInfo> groups) {
+        remove(stream);
+        boolean isBehind = groups.stream()
+                .anyMatch(group -> group.dead() > 0 || !Long.valueOf(0).equals(group.behindMs()));
+        if (figures.get() + groups.size() <= (isBehind ? 2 : 1) * FIGURES_MAX) {
+            figures.addAndGet(groups.size());
+            streams.put(stream.value(), new Resting(groups.size(), groups, nowMs()));
+        } else {
+            streams.put(stream.value(), groups.size() == 1 ? ONE : new Resting(groups.size(), List.of(), 0));
+        }
+    }
+
+    /** Forgets the groups of a stream that may have changed. */
+    public void remove(StreamName stream) {
+        Resting before = streams.remove(stream.value());
+        if (before != null) {
+            figures.addAndGet(-before.figures.size());
+        }
+    }
+
+    /** The groups of a stream, and the figures of those that have kept theirs. */
+    public record Known(int count, List<GroupInfo> figures) {}
+
+    /** Null unless the groups of a stream rest. */
+    public @Nullable Known of(StreamName stream) {
+        Resting resting = streams.get(stream.value());
+        return resting == null
+                ? null
+                : new Known(
+                        resting.count,
+                        resting.figures.stream()
+                                .map(group -> group.later(nowMs() - resting.sinceMs))
+                                .toList());
+    }
+
+    private long nowMs() {
+        return Math.floorDiv(clock.monotonicNs(), 1_000_000);
+    }
+}
