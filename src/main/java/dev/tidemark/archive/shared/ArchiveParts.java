@@ -181,7 +181,14 @@ final class ArchiveParts {
         }
         ArchivePage newer = recent.archive().reverse(before, start.next(), eventsMax, bytesMax, sieve);
         if (newer.events().count() > 0) {
-            return new ArchivePage(newer.events(), newer.gaps(), true);
+            // The next page has the gaps before the first event.
+            Position first = newer.events().first();
+            List<Gap> covered = newer.more()
+                    ? newer.gaps()
+                    : newer.gaps().stream()
+                            .filter(gap -> !gap.to().isBefore(first))
+                            .toList();
+            return new ArchivePage(newer.events(), covered, true);
         }
         ArchivePage older = reverse(summary, Position.min(before, start.next()), from, eventsMax, bytesMax, sieve);
         List<Gap> gaps = new ArrayList<>(older.gaps());
