@@ -12,6 +12,7 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
 import dev.tidemark.shard.RealMachine;
+import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -43,8 +44,12 @@ record NodeShards(Vertx vertx, Configuration configuration, Clock clock, Boolean
     /** The node itself tells of the process, and of tokens and certificates. */
     @Override
     public Health health(HostedShard started) {
+        ShardFigures figures = started.shard().figures();
+        // A shard of an older cluster keeps the queue that it has begun.
+        boolean isOlderData =
+                !isNewCluster.getAsBoolean() && figures.sharedBytes().getAsLong() == 0;
         return new HealthChecks(
-                started.shard().figures(), configuration, scrape -> {}, List::of, clock, started::isStopping);
+                figures, configuration, scrape -> {}, List::of, isOlderData, clock, started::isStopping);
     }
 
     @Override

@@ -17,6 +17,7 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.shard.state.Found;
 import dev.tidemark.shard.state.LocalState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -42,8 +43,7 @@ final class SingleServer extends Service {
         return vertx.executeBlocking(this::newEdges)
                 .compose(edges -> LocalState.open(machine, options, data, steps)
                         .compose(state -> Shard.start(machine, options, state, steps)
-                                .compose(shard -> serve(
-                                        shard, edges, state.found().listing().streams()))));
+                                .compose(shard -> serve(shard, edges, state.found()))));
     }
 
     /** Blocks. */
@@ -52,7 +52,8 @@ final class SingleServer extends Service {
         return new Edges(vertx, configuration, clients, clock);
     }
 
-    private Future<Void> serve(Shard shard, Edges edges, List<StreamRecord> streams) {
+    private Future<Void> serve(Shard shard, Edges edges, Found found) {
+        List<StreamRecord> streams = found.listing().streams();
         steps.undoBy(() -> shard.foldRest(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT)));
         steps.undoBy(() -> edges.undeploy().onComplete(ended -> shard.endReads()));
         running = shard;
@@ -61,6 +62,7 @@ final class SingleServer extends Service {
                 configuration,
                 new ProcessMetrics(edges.view(), clients)::measure,
                 edges::warnings,
+                !found.young().queue().options().isNewData(),
                 clock,
                 steps::areStopping);
         return edges.deploy(shard.backend(edges.withResp(health)), shard.streams())

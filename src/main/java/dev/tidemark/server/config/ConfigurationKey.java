@@ -164,7 +164,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** The values of {@link #ARCHIVE_YOUNG_BYTES} for {@code auto} and {@code default}. */
     static final long YOUNG_AUTO = 0;
 
-    static final long YOUNG_DEFAULT = -1;
+    public static final long YOUNG_DEFAULT = -1;
 
     public static final ConfigurationKey<Long> ARCHIVE_YOUNG_BYTES = key(
             "archive.young_bytes",

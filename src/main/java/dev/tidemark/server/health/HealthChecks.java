@@ -34,6 +34,7 @@ public final class HealthChecks implements Health {
     private final Clock clock;
     private final boolean clockIsATests;
     private final BooleanSupplier stopping;
+    private final boolean isQueueOffByDefault;
     private final long startedMs;
     /** The last result of each check by name, which tells since when the check has its status. */
     private final Map<String, Check> last = new ConcurrentHashMap<>();
@@ -41,14 +42,19 @@ public final class HealthChecks implements Health {
     /**
      * @param processMetrics adds the figures of the process; none on a node
      * @param accessWarnings about tokens, keys and certificates
+     * @param isOlderData true if the default of {@code archive.young_bytes} is none for this shard
      */
     public HealthChecks(
             ShardFigures shard,
             Configuration configuration,
             Consumer<Scrape> processMetrics,
             Supplier<List<String>> accessWarnings,
+            boolean isOlderData,
             Clock clock,
             BooleanSupplier stopping) {
+        this.isQueueOffByDefault = isOlderData
+                && configuration.get(ConfigurationKey.ARCHIVE_BLOCKS)
+                && configuration.get(ConfigurationKey.ARCHIVE_YOUNG_BYTES) == ConfigurationKey.YOUNG_DEFAULT;
         this.shard = shard;
         this.metricsOf = configuration.get(ConfigurationKey.METRICS_STREAMS);
         this.accessWarnings = accessWarnings;
@@ -134,7 +140,8 @@ public final class HealthChecks implements Health {
             return warned(
                     "fold",
                     List.of(
-                            shard.retention().warning(),
+                            FoldAdvice.after(
+                                    shard.retention().warning(), shard.streams().count(), isQueueOffByDefault),
                             accounted
                                     ? ""
                                     : "events aren't accounted for: "
