@@ -85,6 +85,7 @@ public final class Compare {
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
+            case "fleet" -> fleet(head);
             case "passing" ->
                 finish("## Streams that come and go\n\n" + head + "\n" + new PassingStreams(options).run());
             case "many-cluster" ->
@@ -93,7 +94,7 @@ public final class Compare {
                 compare();
                 System.out.println("\n" + text.tables() + "\n" + new RatiosText(figures).lines());
                 if (options.write() || (options.isWhole() && failures.isEmpty())) {
-                    write(text.markdown(machine, command, options));
+                    write(options.part(), text.markdown(machine, command, options));
                 }
                 if (!failures.isEmpty()) {
                     throw new IOException("failed: " + failures);
@@ -102,16 +103,32 @@ public final class Compare {
         }
     }
 
-    /** Prints a part, and writes it if that is wanted. */
-    private void finish(String part) throws IOException {
-        System.out.println("\n" + part);
-        if (options.write()) {
-            write(part);
+    /** Each section is printed and written when it ends, so that they can be measured singly. */
+    private void fleet(String head) throws IOException, InterruptedException {
+        for (String part : options.fleet().parts()) {
+            String section = switch (part) {
+                case "rate" -> "## A fleet at a fixed rate\n\n" + head + "\n" + new FleetRate(options).run();
+                case "endure" -> "## A fleet over time\n\n" + head + "\n" + new FleetEndurance(options).run();
+                default -> "## A fleet at rest\n\n" + head + "\n" + new FleetAtRest(options).run();
+            };
+            finish("fleet: " + part, section);
         }
     }
 
-    private void write(String part) throws IOException {
-        new ResultsFile(options.results()).write(options.part(), part);
+    /** Prints a part, and writes it if that is wanted. */
+    private void finish(String part) throws IOException {
+        finish(options.part(), part);
+    }
+
+    private void finish(String name, String part) throws IOException {
+        System.out.println("\n" + part);
+        if (options.write()) {
+            write(name, part);
+        }
+    }
+
+    private void write(String name, String part) throws IOException {
+        new ResultsFile(options.results()).write(name, part);
         System.out.println("written: " + options.results());
     }
 

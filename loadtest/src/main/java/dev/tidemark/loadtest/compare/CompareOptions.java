@@ -38,6 +38,7 @@ import java.util.stream.IntStream;
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
  * @param busy what else {@code --streams} measures
+ * @param fleet what {@code --fleet} measures
  * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
  * @param events how many events the archive holds at least when it is read
  * @param write whether to write them also of a part
@@ -63,6 +64,7 @@ record CompareOptions(
         int streams,
         List<Integer> streamCounts,
         Busy busy,
+        Fleet fleet,
         int sustainedSeconds,
         int events,
         boolean write) {
@@ -82,6 +84,15 @@ record CompareOptions(
      * @param manyCounts numbers of streams that {@code POST /v1/events} goes to
      */
     record Busy(List<String> shapes, List<Integer> batches, List<Integer> partitions, List<Integer> manyCounts) {}
+
+    /**
+     * @param parts of {@link #PARTS}
+     * @param periodSeconds between two events of a stream in {@code endure}
+     * @param youngBytes the server's {@code archive.young_bytes} in {@code endure}
+     */
+    record Fleet(List<String> parts, int periodSeconds, String youngBytes) {
+        static final List<String> PARTS = List.of("rate", "endure", "idle");
+    }
 
     private static Map<String, String> defaults() {
         Map<String, String> defaults = new LinkedHashMap<>();
@@ -108,6 +119,9 @@ record CompareOptions(
         defaults.put("batches", "1,10,100");
         defaults.put("partitions", "1,4,16");
         defaults.put("many-counts", "1000");
+        defaults.put("parts", String.join(",", Fleet.PARTS));
+        defaults.put("period", "30");
+        defaults.put("young-bytes", "4KiB");
         defaults.put("sustained", "300");
         defaults.put("events", "10000000");
         return defaults;
@@ -155,6 +169,13 @@ record CompareOptions(
               --groups               consumer groups and XADD through the port beside Redis and NATS, idle groups, and the load of a group
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
               --keys                 groups with order_key beside ordered and plain ones, in turns; --seconds is 2, --payloads flights
+              --fleet                many slow streams; --payloads is quakes
+                --parts LIST         of rate,endure,idle; each writes its own section
+                                     rate: 2,000 appends a second to 10 streams and to a fifth of --streams, also with --old; --jit is 30, --seconds 40
+                                     endure: --streams 100000 for --sustained 1800 seconds, then a kill, and a check of every stream
+                                     idle: heap and CPU of a fifth of --streams, each with a folder and a group
+                --period 30          seconds between two events of a stream in endure
+                --young-bytes 4KiB   archive.young_bytes in endure
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
               --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
@@ -183,6 +204,10 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--many-cluster")) {
             values.putAll(Map.of("streams", "100000", "sustained", "120", "payloads", "flights"));
+        }
+        if (List.of(arguments).contains("--fleet")) {
+            values.putAll(Map.of(
+                    "streams", "100000", "sustained", "1800", "jit", "30", "seconds", "40", "payloads", "quakes"));
         }
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
@@ -264,6 +289,10 @@ record CompareOptions(
                         numbers(values, "batches", Events.BATCH_MAX),
                         numbers(values, "partitions", PARTITIONS_MAX),
                         numbers(values, "many-counts", STREAMS_MAX)),
+                new Fleet(
+                        words(values, "parts", Fleet.PARTS),
+                        atLeastOne(values, "period"),
+                        value(values, "young-bytes")),
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);

@@ -10,6 +10,8 @@ import java.util.List;
  * @param loadSeconds how long the load ran, with its warm-up
  */
 record FoldLag(List<Double> samples, double loadSeconds) {
+    static final String METRIC = "tidemark_fold_lag_seconds";
+
     private static final int FOLDS_MIN = 3;
 
     /** Samples are a second apart, so they may miss a peak by that much. The other second is for noise. */

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -26,7 +24,6 @@ final class IdleStreams {
     private static final long AWAKE_LOOK_MS = 700;
     private static final int RESTARTS = 3;
     private static final long REFUSED_PAUSE_MS = 100;
-    private static final Pattern IDLE = Pattern.compile("(?m)^tidemark_streams_idle (\\S+)");
 
     private final CompareOptions options;
     private final Tidemark.Start start;
@@ -52,16 +49,17 @@ final class IdleStreams {
                 "ready after a kill, s");
         Tidemark server = Tidemark.start(start);
         try {
+            int restSeconds = 5 * options.times().seconds();
             long emptyHeap = 0;
             List<Integer> counts = Stream.of(FEW, options.streams() / 10, options.streams())
                     .map(count -> Math.max(FEW, count))
                     .distinct()
                     .toList();
-            table.row("0", "", "", "", "" + server.files(), cpuAtRest(server), "");
+            table.row("0", "", "", "", "" + server.files(), cpuAtRest(server, restSeconds), "");
             for (int count : counts) {
                 double rate = fill(server, count);
                 long disk = Disk.usedBytes(server.archive());
-                String cpu = cpuAtRest(server);
+                String cpu = cpuAtRest(server, restSeconds);
                 List<Double> ready = new ArrayList<>();
                 for (int i = 0; i < RESTARTS; i++) {
                     server = server.restartAfterKill(start);
@@ -121,11 +119,8 @@ final class IdleStreams {
         }
     }
 
-    private static double idle(Tidemark server) throws IOException {
-        try (Http http = server.connect()) {
-            Matcher idle = IDLE.matcher(http.expect(200, Http.get("/metrics")).text());
-            return idle.find() ? Double.parseDouble(idle.group(1)) : 0;
-        }
+    static double idle(Tidemark server) throws IOException {
+        return server.metric("tidemark_streams_idle");
     }
 
     /** Reads some of the streams. */
@@ -145,9 +140,9 @@ final class IdleStreams {
         }
     }
 
-    private String cpuAtRest(Tidemark server) throws IOException, InterruptedException {
+    /** In per cent of a core. */
+    static String cpuAtRest(Tidemark server, int seconds) throws IOException, InterruptedException {
         server.awaitRest();
-        int seconds = 5 * options.times().seconds();
         double before = server.cpuSeconds();
         Thread.sleep(1_000L * seconds);
         return Unit.PERCENT.number(100 * (server.cpuSeconds() - before) / seconds);

@@ -2,8 +2,6 @@ package dev.tidemark.loadtest.compare;
 
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 
 /** Measures very many small streams: how fast they are made, and what an idle one costs. */
@@ -17,12 +15,10 @@ final class ManyRun {
 
     /** A server with a heap of 1 GiB whose streams begin in the shared queue. */
     static Tidemark.Start young(CompareOptions options, Map<String, String> more) {
-        Tidemark.Start usual = options.server()
+        return options.server()
                 .with(Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB", "TIDEMARK_LIMITS_STREAMS", "100000000"))
-                .with(more);
-        List<String> jvm = new ArrayList<>(usual.jvmArguments());
-        jvm.addAll(List.of("-Xms256m", "-Xmx1g"));
-        return new Tidemark.Start(usual.jar(), usual.parent(), jvm, usual.arguments(), usual.environment());
+                .with(more)
+                .withJvm("-Xms256m", "-Xmx1g");
     }
 
     /** The path of a stream. Its name sorts far from that of the number before, as a random id would. */

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * The file of results, in Markdown. Each kind of run writes a part of it and leaves the others as they are: a part stands between
- * two comments with its name.
+ * two comments with its name. A run whose sections are written singly names them like {@code fleet: rate}.
  */
 record ResultsFile(Path file) {
     static final String COMPARISON = "comparison";
@@ -25,6 +25,7 @@ record ResultsFile(Path file) {
             "filters",
             "groups",
             "keys",
+            "fleet",
             "many",
             "passing",
             "many-cluster");
@@ -52,7 +53,7 @@ record ResultsFile(Path file) {
             return whole.substring(0, from) + block + whole.substring(to + end.length());
         }
         int at = whole.length();
-        for (String later : PARTS.subList(PARTS.indexOf(part) + 1, PARTS.size())) {
+        for (String later : PARTS.subList(PARTS.indexOf(part.split(":", 2)[0]) + 1, PARTS.size())) {
             int there = whole.indexOf("<!-- " + later + " -->");
             at = there >= 0 ? Math.min(at, there) : at;
         }

@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -17,6 +18,9 @@ final class SmallStreams {
     private static final int CONNECTIONS = 63;
     private static final long RETRY_MS = 20;
     private static final long RETRY_SECONDS_MAX = 120;
+
+    /** Not the field {@code data}, because a quake has one too. */
+    private static final Pattern EVENT_START = Pattern.compile("\\{\"id\":\"EVT");
 
     private final Events events;
 
@@ -53,6 +57,23 @@ final class SmallStreams {
         return new Client(port);
     }
 
+    /** The stream's first event that isn't acknowledged, from a producer. So a refused append is repeated, and stored once. */
+    FleetLoad.Append next(int stream) {
+        int number = lengths.get(stream);
+        byte[] request = Http.request(
+                "POST",
+                ManyRun.path(stream) + "/events",
+                List.of("Producer-Id: device-" + stream, "Producer-Epoch: 1", "Producer-Seq: " + number),
+                "application/json",
+                Events.bytes(event(stream, number)));
+        return new FleetLoad.Append(stream, request, () -> lengths.accumulateAndGet(stream, number + 1, Math::max));
+    }
+
+    /** Number of acknowledged events of all streams. */
+    long acknowledged() {
+        return IntStream.range(0, count()).mapToLong(lengths::get).sum();
+    }
+
     private String event(int stream, int number) {
         return events.at(31L * stream + number);
     }
@@ -83,6 +104,12 @@ final class SmallStreams {
             lengths.set(stream, from + count);
         }
 
+        /** Repeats an append until it is acknowledged. */
+        void settle(FleetLoad.Append append) throws IOException, InterruptedException {
+            Http.Answer unused = persist(append.request(), answer -> true);
+            append.acknowledged().run();
+        }
+
         /** Waits until a read gives the stream's first event. */
         Http.Answer readFirst(int stream) throws IOException, InterruptedException {
             return persist(
@@ -96,10 +123,11 @@ final class SmallStreams {
                             Http.get(ManyRun.path(stream) + "/events?limit=1000"),
                             answer -> answer.text().contains("\"complete\":true"))
                     .text();
-            String[] parts = read.split("\"data\":", -1);
+            String[] parts = EVENT_START.split(read, -1);
             if (!read.contains("\"gaps\":[]")
                     || parts.length - 1 != lengths.get(stream)
-                    || !IntStream.range(1, parts.length).allMatch(i -> parts[i].startsWith(event(stream, i - 1)))) {
+                    || !IntStream.range(1, parts.length)
+                            .allMatch(i -> parts[i].contains("\"data\":" + event(stream, i - 1)))) {
                 throw new IOException(
                         ManyRun.path(stream) + " should have " + lengths.get(stream) + " events: " + read);
             }

@@ -48,7 +48,7 @@ record StreamTurns(CompareOptions options) {
     }
 
     /** Gives each stream an event and folds it, so that the turn creates no files. */
-    private void make(Tidemark server, int streams) throws IOException, InterruptedException {
+    void make(Tidemark server, int streams) throws IOException, InterruptedException {
         byte[] event = Events.bytes(options.payload().at(0));
         Throughput.onThreads(IntStream.range(0, MAKING_CONNECTIONS).boxed().toList(), first -> {
             try (Http http = server.connect()) {

@@ -1,6 +1,5 @@
 package dev.tidemark.loadtest.compare;
 
-import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.Throughput;
 import dev.tidemark.loadtest.driver.ClosedLoop;
 import dev.tidemark.loadtest.system.ProcessFigures;
@@ -11,14 +10,10 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Watches a system during one turn: its rate, CPU time, memory and, for Tidemark, fold lag. Needs Linux. Any thread may count. */
 final class Watch {
-    private static final Pattern LAG = Pattern.compile("\ntidemark_fold_lag_seconds(?:\\{.*})? (\\S+)");
-
     private final List<Long> pids;
     private final @Nullable Tidemark tidemark;
     private final LongAdder events = new LongAdder();
@@ -138,13 +133,7 @@ final class Watch {
         residentMiB = Math.max(residentMiB, resident);
         anonymousMiB = Math.max(anonymousMiB, anonymous);
         if (tidemark != null) {
-            try (Http http = tidemark.connect()) {
-                Matcher lag = LAG.matcher(http.expect(200, Http.get("/metrics")).text());
-                if (!lag.find()) {
-                    throw new IOException("/metrics has no tidemark_fold_lag_seconds");
-                }
-                lags.add(Double.valueOf(lag.group(1)));
-            }
+            lags.add(tidemark.metric(FoldLag.METRIC));
         }
     }
 }

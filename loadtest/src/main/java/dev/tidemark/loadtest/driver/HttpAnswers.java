@@ -17,6 +17,7 @@ public final class HttpAnswers implements Answers {
     private static final int STATUS_AT = 9;
 
     private static final int UNAVAILABLE = 503;
+    private static final int ANY_STATUS = 0;
 
     private enum State {
         HEAD,
@@ -43,6 +44,7 @@ public final class HttpAnswers implements Answers {
     private long bodyBytes;
     private boolean mayBeRefused;
     private long refused;
+    private int lastStatus;
 
     /** @param expectedStatus any other is an error */
     public HttpAnswers(int expectedStatus) {
@@ -69,6 +71,16 @@ public final class HttpAnswers implements Answers {
         return answers;
     }
 
+    /** Accepts every status. The caller judges {@link #lastStatus}. */
+    public static HttpAnswers ofAnyStatus() {
+        return new HttpAnswers(ANY_STATUS);
+    }
+
+    /** The status of the last completed answer. */
+    public int lastStatus() {
+        return lastStatus;
+    }
+
     /** How many of the completed answers had status 503. */
     public long refused() {
         return refused;
@@ -90,7 +102,8 @@ public final class HttpAnswers implements Answers {
         while (bytes.hasRemaining()) {
             if (step(bytes)) {
                 completed++;
-                refused += status() == UNAVAILABLE ? 1 : 0;
+                lastStatus = status();
+                refused += lastStatus == UNAVAILABLE ? 1 : 0;
                 state = State.HEAD;
                 headLength = 0;
             }
@@ -147,7 +160,7 @@ public final class HttpAnswers implements Answers {
     }
 
     private boolean endHead(ByteBuffer bytes) throws IOException {
-        if (status() != expectedStatus && !(mayBeRefused && status() == UNAVAILABLE)) {
+        if (expectedStatus != ANY_STATUS && status() != expectedStatus && !(mayBeRefused && status() == UNAVAILABLE)) {
             throw new IOException(
                     "status " + status() + " instead of " + expectedStatus + ": " + text() + quoted(bytes));
         }

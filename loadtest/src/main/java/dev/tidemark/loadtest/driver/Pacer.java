@@ -28,15 +28,22 @@ import java.util.function.Supplier;
  */
 public final class Pacer implements AutoCloseable {
     private static final long LAST_ANSWERS_NS_MAX = TimeUnit.SECONDS.toNanos(15);
+    private static final long BEHIND_NS_MAX = TimeUnit.MINUTES.toNanos(5);
     private static final int READ_BYTES = 64 << 10;
 
     private final Selector selector;
     private final List<Connection> connections = new ArrayList<>();
     private final ArrayDeque<Connection> free = new ArrayDeque<>();
     private final ByteBuffer read = ByteBuffer.allocateDirect(READ_BYTES);
-    private final LongFunction<ByteBuffer> requests;
     private long sent;
     private long answered;
+
+    /**
+     * The two directions of one connection, which has one request under way at a time.
+     *
+     * @param requests gives the next request, for the {@link System#nanoTime} at which it counts as sent
+     */
+    public record Talk(LongFunction<ByteBuffer> requests, Answers answers) {}
 
     /**
      * Connects to a port of loopback.
@@ -46,11 +53,15 @@ public final class Pacer implements AutoCloseable {
      */
     public Pacer(int port, int count, LongFunction<ByteBuffer> requests, Supplier<? extends Answers> answers)
             throws IOException {
-        this.requests = requests;
+        this(port, count, () -> new Talk(requests, answers.get()));
+    }
+
+    /** @param talks one for each connection, so that an answer can be matched with its request */
+    public Pacer(int port, int count, Supplier<Talk> talks) throws IOException {
         selector = Selector.open();
         try {
             for (int i = 0; i < count; i++) {
-                connections.add(new Connection(port, answers.get()));
+                connections.add(new Connection(port, talks.get()));
             }
         } catch (IOException e) {
             close();
@@ -76,6 +87,9 @@ public final class Pacer implements AutoCloseable {
                 free.remove().send(heldUpUntil - due >= 0 ? due : now);
                 due += periodNs;
                 now = System.nanoTime();
+            }
+            if (now - due > BEHIND_NS_MAX) {
+                throw new IOException("the server is five minutes behind the load");
             }
             boolean heldUp = now - due >= 0;
             heldUpUntil = heldUp ? now : heldUpUntil;
@@ -116,10 +130,10 @@ public final class Pacer implements AutoCloseable {
     private final class Connection {
         private final SocketChannel channel;
 
-        private final Answers answers;
+        private final Talk talk;
 
-        Connection(int port, Answers answers) throws IOException {
-            this.answers = answers;
+        Connection(int port, Talk talk) throws IOException {
+            this.talk = talk;
 
             channel = SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             SocketChannel unused = channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -129,7 +143,7 @@ public final class Pacer implements AutoCloseable {
 
         /** One request on a connection that has nothing under way: the socket has room for it. */
         void send(long startNs) throws IOException {
-            ByteBuffer request = requests.apply(startNs);
+            ByteBuffer request = talk.requests().apply(startNs);
             int unused = channel.write(request);
             if (request.hasRemaining()) {
                 throw new IOException("a socket took only a part of a request");
@@ -142,7 +156,7 @@ public final class Pacer implements AutoCloseable {
             if (channel.read(read.clear()) < 0) {
                 throw new EOFException("the server closed a connection");
             }
-            int ended = answers.completed(read.flip());
+            int ended = talk.answers().completed(read.flip());
             if (ended > 1) {
                 throw new IOException("more answers than requests");
             }

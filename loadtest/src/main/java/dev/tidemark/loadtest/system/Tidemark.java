@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.SocketFactory;
 
 /** A server of our own with a Redis of its own, on free ports and a data directory that is removed at the end. Any thread. */
@@ -50,6 +51,13 @@ public final class Tidemark implements AutoCloseable {
             Map<String, String> all = new HashMap<>(environment);
             all.putAll(more);
             return new Start(jar, parent, jvmArguments, arguments, all);
+        }
+
+        /** With more arguments for the JVM. */
+        public Start withJvm(String... more) {
+            List<String> all = new ArrayList<>(jvmArguments);
+            all.addAll(List.of(more));
+            return new Start(jar, parent, all, arguments, environment);
         }
 
         private SocketFactory sockets() {
@@ -136,6 +144,18 @@ public final class Tidemark implements AutoCloseable {
         return process.directory().resolve("archive");
     }
 
+    public Path sharedQueue() {
+        return archive().resolve("%1fshared%2fqueue");
+    }
+
+    /** Number of streams with a folder, without hidden ones such as journals. */
+    public long folders() throws IOException {
+        try (Stream<Path> all = Files.list(archive())) {
+            return all.filter(path -> !path.getFileName().toString().startsWith("%1f"))
+                    .count();
+        }
+    }
+
     /** CPU time of the server and its Redis since their start, without that of the JIT compilers; in seconds. */
     public double cpuSeconds() throws IOException {
         return ProcessFigures.cpuSeconds(pid())
@@ -158,6 +178,18 @@ public final class Tidemark implements AutoCloseable {
         String histogram =
                 Programs.output(List.of(jcmd, "" + pid(), "GC.class_histogram")).strip();
         return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+    }
+
+    /** Scrapes {@code /metrics}, and gives the first value of a metric. */
+    public double metric(String name) throws IOException {
+        try (Http http = connect()) {
+            Matcher value = Pattern.compile("\n" + name + "(?:\\{.*})? (\\S+)")
+                    .matcher(http.expect(200, Http.get("/metrics")).text());
+            if (!value.find()) {
+                throw new IOException("/metrics has no " + name);
+            }
+            return Double.parseDouble(value.group(1));
+        }
     }
 
     /** Number of files and directories in the data directory. */

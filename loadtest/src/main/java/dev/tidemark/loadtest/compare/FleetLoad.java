@@ -1,0 +1,161 @@
+package dev.tidemark.loadtest.compare;
+
+import dev.tidemark.loadtest.Throughput;
+import dev.tidemark.loadtest.driver.HttpAnswers;
+import dev.tidemark.loadtest.driver.Pacer;
+import dev.tidemark.loadtest.system.Tidemark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
+
+/** An open loop of single appends on one thread, and a second thread that measures it in periods. Runs once. */
+final class FleetLoad {
+    /** A compiler thread that ended would move its CPU time into the server's. */
+    static final String STEADY_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads";
+
+    private static final int CONNECTIONS = 256;
+    private static final int PRINTED_REFUSALS_MAX = 5;
+
+    /** A request to a stream, and the step that follows its acknowledgement. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Append(int stream, byte[] request, Runnable acknowledged) {}
+
+    /**
+     * The figures of a part of the load.
+     *
+     * @param events acknowledged ones
+     * @param cpuSeconds of the server and its Redis, without the JIT compilers
+     */
+    record Period(double seconds, long events, long refusals, double cpuSeconds, double lagSecondsMax, double p99Ms) {
+        double perSecond() {
+            return events / seconds;
+        }
+
+        double cpuMicros() {
+            return cpuSeconds * 1e6 / events;
+        }
+    }
+
+    private final Tidemark server;
+    private final LongFunction<Append> appends;
+    private final CountDownLatch ended = new CountDownLatch(1);
+
+    // Written by the sending thread.
+    private final Recorder latenciesNs = new Recorder(3);
+    private final AtomicLong refusals = new AtomicLong();
+    private final BitSet refused = new BitSet();
+    private long sent;
+
+    /** @param appends gives the append with a number, from 0 on */
+    FleetLoad(Tidemark server, LongFunction<Append> appends) {
+        this.server = server;
+        this.appends = appends;
+    }
+
+    /**
+     * Sends the load, and gives the streams whose last append was refused.
+     *
+     * @param observer runs beside the load, and calls {@link #measure}
+     */
+    BitSet run(int perSecond, int seconds, Meter.Step observer) throws IOException, InterruptedException {
+        try (Pacer pacer = new Pacer(server.port(), CONNECTIONS, () -> new Connection().talk())) {
+            Meter.Step sender = () -> {
+                try {
+                    long unused = pacer.run(perSecond, seconds);
+                } finally {
+                    ended.countDown();
+                }
+            };
+            Throughput.onThreads(List.of(sender, observer), Meter.Step::run);
+        }
+        return refused;
+    }
+
+    boolean hasEnded() {
+        return ended.getCount() == 0;
+    }
+
+    /**
+     * Measures for so long, or until the load ends. The appends are those since the period before.
+     *
+     * @param eachSecond takes further samples
+     */
+    Period measure(long seconds, Meter.Step eachSecond) throws IOException, InterruptedException {
+        long beganNs = System.nanoTime();
+        double cpuBefore = server.cpuSeconds();
+        double lag = 0;
+        for (long second = 1; second <= seconds && !hasEnded(); second++) {
+            long dueNs = beganNs + TimeUnit.SECONDS.toNanos(second);
+            boolean unused = ended.await(dueNs - System.nanoTime(), TimeUnit.NANOSECONDS);
+            lag = Math.max(lag, server.metric(FoldLag.METRIC));
+            eachSecond.run();
+        }
+        Histogram latencies = latenciesNs.getIntervalHistogram();
+        return new Period(
+                (System.nanoTime() - beganNs) / 1e9,
+                latencies.getTotalCount(),
+                refusals.getAndSet(0),
+                server.cpuSeconds() - cpuBefore,
+                lag,
+                latencies.getValueAtPercentile(99) / 1e6);
+    }
+
+    /** Measures until the load ends. */
+    Period measureRest(Meter.Step eachSecond) throws IOException, InterruptedException {
+        return measure(Integer.MAX_VALUE, eachSecond);
+    }
+
+    static String tenths(double value) {
+        return String.format(Locale.ROOT, "%,.1f", value);
+    }
+
+    private final class Connection {
+        private final HttpAnswers answers = HttpAnswers.ofAnyStatus();
+        private Append underWay = new Append(0, new byte[0], () -> {});
+        private long startNs;
+
+        Pacer.Talk talk() {
+            return new Pacer.Talk(this::next, this::completed);
+        }
+
+        private ByteBuffer next(long countsFromNs) {
+            startNs = countsFromNs;
+            underWay = appends.apply(sent++);
+            return ByteBuffer.wrap(underWay.request());
+        }
+
+        private int completed(ByteBuffer bytes) throws IOException {
+            int completed = answers.completed(bytes);
+            if (completed > 0 && answers.lastStatus() / 100 == 2) {
+                latenciesNs.recordValue(System.nanoTime() - startNs);
+                refused.clear(underWay.stream());
+                underWay.acknowledged().run();
+            } else if (completed > 0) {
+                refuse(
+                        answers.lastStatus(),
+                        StandardCharsets.UTF_8.decode(bytes.rewind()).toString());
+            }
+            return completed;
+        }
+
+        private void refuse(int status, String response) throws IOException {
+            if (status != 429 && status != 503) {
+                throw new IOException("an append got status " + status + ": " + response);
+            }
+            refused.set(underWay.stream());
+            if (refusals.incrementAndGet() <= PRINTED_REFUSALS_MAX) {
+                System.out.println("    refused: "
+                        + response.substring(response.lastIndexOf("\r\n") + 1).strip());
+            }
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.tidemark.loadtest.compare;
+
+import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.Http;
+import dev.tidemark.loadtest.compare.FleetLoad.Period;
+import dev.tidemark.loadtest.system.Tidemark;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** The cost of an event at a fixed rate: in ten streams, and in a fifth of {@code --streams}. */
+final class FleetRate {
+    private static final int PER_SECOND = 2_000;
+    private static final int FEW = 10;
+
+    private record Setup(String note, Path jar, int streams) {
+        String title() {
+            return Unit.EVENTS.number(streams) + note;
+        }
+    }
+
+    private final CompareOptions options;
+    private final Events events;
+
+    FleetRate(CompareOptions options) throws IOException {
+        this.options = options;
+        events = options.payload();
+    }
+
+    String run() throws IOException, InterruptedException {
+        int many = Math.max(FEW + 1, options.streams() / 5);
+        Setup few = new Setup("", options.jar(), FEW);
+        List<Setup> order = new ArrayList<>(
+                List.of(few, new Setup("", options.jar(), many), new Setup(" again (control)", options.jar(), FEW)));
+        if (options.hasOld()) {
+            order.add(new Setup(", older build", options.old(), many));
+        }
+        Map<Setup, List<Period>> periods = new LinkedHashMap<>();
+        for (int round = 0; round < options.rounds(); round++) {
+            for (Setup setup : order) {
+                Period period = turn(setup);
+                System.out.println("    " + setup.title() + ": " + period);
+                periods.computeIfAbsent(setup, none -> new ArrayList<>()).add(period);
+            }
+            Collections.reverse(order);
+        }
+        return String.format(
+                Locale.ROOT,
+                "%,d single appends a second for %d s, with default settings. Figures are medians, with the lowest and highest"
+                        + " ratio in brackets. The fold lag and the refusals are those of all rounds.\n\n%s",
+                PER_SECOND,
+                options.times().seconds(),
+                table(new InTurns<>(periods), few));
+    }
+
+    private Period turn(Setup setup) throws IOException, InterruptedException {
+        try (Tidemark server = Tidemark.start(options.build(setup.jar).withJvm(FleetLoad.STEADY_COMPILERS))) {
+            new StreamTurns(options).make(server, setup.streams);
+            List<String> paths =
+                    IntStream.range(0, setup.streams).mapToObj(StreamLoad::path).toList();
+            FleetLoad load = new FleetLoad(server, number -> {
+                int stream = (int) (number % setup.streams);
+                byte[] event = Events.bytes(events.at(number));
+                return new FleetLoad.Append(
+                        stream, Http.request("POST", paths.get(stream), "application/json", event), () -> {});
+            });
+            List<Period> periods = new ArrayList<>();
+            var unused =
+                    load.run(PER_SECOND, options.jitSeconds() + options.times().seconds(), () -> {
+                        periods.add(load.measure(options.jitSeconds(), () -> {}));
+                        periods.add(load.measureRest(() -> {}));
+                    });
+            return periods.get(1);
+        }
+    }
+
+    private static Table table(InTurns<Setup, Period> turns, Setup few) {
+        Table table = new Table(
+                "streams",
+                "events/s",
+                "CPU, µs an event",
+                "of ten streams",
+                "highest fold lag, s",
+                "p99, ms",
+                "refusals");
+        turns.figures()
+                .forEach((setup, periods) -> table.row(
+                        setup.title(),
+                        Unit.EVENTS.number(turns.median(setup, Period::perSecond)),
+                        FleetLoad.tenths(turns.median(setup, Period::cpuMicros)),
+                        setup.equals(few)
+                                ? ""
+                                : turns.ratios(setup, few, Period::cpuMicros).shown(),
+                        FleetLoad.tenths(periods.stream()
+                                .mapToDouble(Period::lagSecondsMax)
+                                .max()
+                                .orElseThrow()),
+                        FleetLoad.tenths(turns.median(setup, Period::p99Ms)),
+                        "" + periods.stream().mapToLong(Period::refusals).sum()));
+        return table;
+    }
+}
