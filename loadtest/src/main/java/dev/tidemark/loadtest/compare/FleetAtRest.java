@@ -20,8 +20,8 @@ final class FleetAtRest {
     private static final int IDLE_AFTER_SECONDS = 2;
     private static final int IDLE_SECONDS_MAX = 240;
 
-    /** Groups leave memory some periods after their streams. */
-    private static final int SETTLE_SECONDS = 8 * IDLE_AFTER_SECONDS;
+    /** A trim by age may be a minute late, and groups leave memory some periods after their streams. */
+    private static final int SETTLE_SECONDS = 60 + 5 * IDLE_AFTER_SECONDS;
 
     private static final double SHRINKS_BELOW = 0.99;
 
@@ -62,7 +62,7 @@ final class FleetAtRest {
             table.row(
                     Unit.EVENTS.number(streams),
                     Unit.EVENTS.number(IdleStreams.idle(server)),
-                    Unit.EVENTS.number((double) server.folders()),
+                    Unit.EVENTS.number((double) server.folders(StreamRequests.PREFIX)),
                     Unit.EVENTS.number(heap / 1024.0),
                     IdleStreams.cpuAtRest(server, options.times().seconds()));
             System.out.println(table);

@@ -124,7 +124,7 @@ final class FleetEndurance {
                 FleetLoad.tenths(server.metric("tidemark_redis_memory_bytes") / MIB),
                 FleetLoad.tenths(Disk.usedBytes(server.sharedQueue()) / MIB),
                 "" + compactions,
-                Unit.EVENTS.number((double) server.folders())
+                Unit.EVENTS.number((double) server.folders(ManyRun.PREFIX))
             };
             table.row(row);
             System.out.println("| " + String.join(" | ", row) + " |");

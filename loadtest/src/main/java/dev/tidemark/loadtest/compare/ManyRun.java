@@ -6,6 +6,8 @@ import java.util.Map;
 
 /** Measures very many small streams: how fast they are made, and what an idle one costs. */
 final class ManyRun {
+    static final String PREFIX = "run-";
+
     private final CompareOptions options;
     private final StringBuilder text = new StringBuilder();
 
@@ -23,7 +25,7 @@ final class ManyRun {
 
     /** The path of a stream. Its name sorts far from that of the number before, as a random id would. */
     static String path(long number) {
-        return "/v1/streams/run-" + Long.toHexString(number * 0x9E3779B97F4A7C15L);
+        return "/v1/streams/" + PREFIX + Long.toHexString(number * 0x9E3779B97F4A7C15L);
     }
 
     /** Gives the part of the results. */

@@ -15,6 +15,8 @@ import java.util.regex.Pattern;
  * All connections of a closed loop share it. One thread.
  */
 final class StreamRequests {
+    static final String PREFIX = "busy-";
+
     private static final int DIGITS = 5;
 
     private final List<Template> templates;
@@ -55,7 +57,7 @@ final class StreamRequests {
     }
 
     static String name(int stream) {
-        return numbered("busy-", stream);
+        return numbered(PREFIX, stream);
     }
 
     static String inbox(int connection) {

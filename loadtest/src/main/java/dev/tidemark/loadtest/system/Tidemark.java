@@ -148,10 +148,10 @@ public final class Tidemark implements AutoCloseable {
         return archive().resolve("%1fshared%2fqueue");
     }
 
-    /** Number of streams with a folder, without hidden ones such as journals. */
-    public long folders() throws IOException {
+    /** Number of streams with a folder whose names begin with a prefix of small letters and hyphens. */
+    public long folders(String prefix) throws IOException {
         try (Stream<Path> all = Files.list(archive())) {
-            return all.filter(path -> !path.getFileName().toString().startsWith("%1f"))
+            return all.filter(path -> path.getFileName().toString().startsWith(prefix))
                     .count();
         }
     }
