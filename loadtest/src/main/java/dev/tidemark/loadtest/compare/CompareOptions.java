@@ -354,6 +354,11 @@ record CompareOptions(
                 build, start.parent(), build.equals(jar) ? jvm : oldJvm, start.arguments(), start.environment());
     }
 
+    /** How a server is started that gives each stream a folder: the older build with its defaults, if there is one. */
+    Tidemark.Start withFolders() {
+        return hasOld() ? build(old) : server().with(Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "none"));
+    }
+
     /** How Tidemark is started, with more settings from the environment. */
     Tidemark.Start server(String fsync, Map<String, String> environment) {
         Map<String, String> all = new LinkedHashMap<>(environment);

@@ -58,7 +58,7 @@ final class NewStreams {
     String run() throws IOException, InterruptedException {
         try {
             addOurs(YOUNG, ManyRun.young(options, FOLDS_SOON));
-            addOurs(FOLDERS, options.build(options.old()).with(FOLDS_SOON));
+            addOurs(FOLDERS, options.withFolders().with(FOLDS_SOON));
             for (String side : sides.keySet()) {
                 double unused =
                         turn(side, new Times(0, side.equals(YOUNG) ? 3 * options.jitSeconds() : options.jitSeconds()));

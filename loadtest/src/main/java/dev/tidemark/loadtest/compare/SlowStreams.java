@@ -44,7 +44,7 @@ final class SlowStreams {
         Server young =
                 new Server("shared queue", options.server().with(Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB")));
         Server folders = new Server(
-                options.hasOld() ? "folders, " + options.old().getFileName() : "folders", options.build(options.old()));
+                options.hasOld() ? "folders, " + options.old().getFileName() : "folders", options.withFolders());
         Throughput.onThreads(List.of(young, folders), Server::run);
         Table table = new Table(
                 "streams in", "PUT", "LIST", "GET", "DELETE", "all", "of those, until all streams existed", "load, s");
