@@ -162,12 +162,7 @@ final class ShardSimulation {
         } else if (plan.loss() == Plan.Loss.QUEUE_END) {
             createLasting();
             appendToAll();
-            if (world.oneIn(2)) {
-                faults.dieAfterARest();
-            } else {
-                foldOften();
-                faults.dieWithDamage();
-            }
+            faults.dieAfterARest();
             readAll();
         } else if (plan.inCluster() && plan.defaultLags() && plan.loss() == Plan.Loss.EVERYTHING && world.oneIn(2)) {
             // A creation doesn't wait for tier.max_lag.
@@ -176,12 +171,32 @@ final class ShardSimulation {
             pause(6_000);
             faults.dieWithRedis(false);
             pause(0);
+        } else if (plan.young() && plan.loss() == Plan.Loss.NOTHING && world.oneIn(5)) {
+            dieAfterBecomingDirect();
         } else if (plan.inCluster() && world.oneIn(6)) {
             createLasting();
             pause(3_000);
             faults.dieWithoutEnds(this::foldOften);
             readAll();
         }
+    }
+
+    /** A stream with a folder and a row gets a large fold, which only its folder has. */
+    private void dieAfterBecomingDirect() throws IOException {
+        plan.streams().forEach(kind -> site.owner.await("a creation", writers.create(kind)));
+        pause(100);
+        History stream = streams().stream()
+                .filter(one -> one.kind.arrivesInOrder() && one.kind != StreamKind.LARGE)
+                .findFirst()
+                .orElse(null);
+        for (int i = 0; i < 6 && stream != null; i++) {
+            site.owner.await("an append", i % 5 == 0 ? writers.flood(stream) : writers.append(stream));
+            site.owner.await("a fold", writers.fold(stream));
+        }
+        site.run(plan.inCluster() ? 700 : 0);
+        site.kill(false);
+        site.start();
+        readAll();
     }
 
     /** Creates a stream that begins young, and has no lifetime. */
@@ -205,7 +220,13 @@ final class ShardSimulation {
 
     /** Runs orders of faults that the steps meet too seldom. They come last, because a loss excuses much. */
     private void rareFaults() throws IOException {
-        if (plan.loss() == Plan.Loss.NOTHING && world.oneIn(3)) {
+        if (plan.loss() == Plan.Loss.QUEUE_END) {
+            rest();
+            foldOften();
+            faults.dieWithDamage();
+            rest();
+            readAll();
+        } else if (plan.loss() == Plan.Loss.NOTHING && world.oneIn(3)) {
             rest();
             faults.loseRecordsOfGroups(() -> {
                 appendToAll();
