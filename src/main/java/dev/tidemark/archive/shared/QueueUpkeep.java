@@ -21,6 +21,8 @@ final class QueueUpkeep {
 
     /** On a full disk, a compaction is worth it for this part of a file. */
     private static final int FILE_PART = 16;
+    /** So many joins cost as much as a file of copied bodies. Without this weight, small streams would be joined after each piece. */
+    private static final int JOINS_A_FILE = 4_096;
 
     private final SharedQueue queue;
     private final SharedLog log;
@@ -103,7 +105,8 @@ final class QueueUpkeep {
                 removedMs != Long.MAX_VALUE && Math.abs(wallMs.getAsLong() - removedMs) >= options.erasesMs() / 4;
         long outdatedBytes = rows.writtenBytes - rows.liveBytes;
         boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
-        boolean halfOutdated = outdatedBytes >= Math.max(rows.liveBytes, options.fileBytes());
+        long joinBytes = rows.withPieces * (options.fileBytes() / JOINS_A_FILE);
+        boolean halfOutdated = outdatedBytes >= Math.max(rows.liveBytes + joinBytes, options.fileBytes());
         if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
             return false;
         }

@@ -48,6 +48,8 @@ final class Rows {
     long writtenBytes;
 
     long liveBytes;
+    /** About the number of streams that have pieces. */
+    long withPieces;
     /** Time of the first removal since then, Unix milliseconds; {@link Long#MAX_VALUE} if there was none. */
     long removedMs = Long.MAX_VALUE;
     /** The newest entry that couldn't be read, and of which nobody knows the stream; 0 if there is none. */
@@ -92,7 +94,9 @@ final class Rows {
         if (!lastAttributes.equals(head.attributes())) {
             lastAttributes = head.attributes().intern();
         }
+        withPieces -= row.hasPieces() ? 1 : 0;
         row.take(entry, head, summary, lastAttributes, copiedThrough);
+        withPieces += row.hasPieces() ? 1 : 0;
         folderBytes.addAndGet(Math.max(0, row.folderBytes) - folderBefore);
         if (head.kind() == Head.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
@@ -107,6 +111,7 @@ final class Rows {
         if (row != null) {
             liveBytes -= row.head().weight();
             folderBytes.addAndGet(-Math.max(0, row.folderBytes));
+            withPieces -= row.hasPieces() ? 1 : 0;
             row.kind = Head.Kind.GONE;
             byName.remove(row);
             tombstones.remove(row.generation, row);
