@@ -2,11 +2,13 @@ package dev.tidemark.cli;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
@@ -71,6 +73,9 @@ final class RestoreCommand implements Callable<Integer> {
             }
             if (hasQueue) {
                 terminal.print("streams in the shared queue: " + OfflineRestore.young(data) + "\n");
+                if (streams > 0 && FormatMark.of(store) >= StoredFormat.PIECES) {
+                    terminal.note("a stream's line counts only its folder; newer events may be in the shared queue");
+                }
             }
             List<String> unrecorded = check.unrecorded();
             unrecorded.forEach(terminal::note);

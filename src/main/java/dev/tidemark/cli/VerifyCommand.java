@@ -9,6 +9,7 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -16,6 +17,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +44,7 @@ import picocli.CommandLine.Spec;
         name = "verify",
         description = {
             "Check archives: every event's checksum, order, and that nothing is missing.",
-            "With --data: the files of a stopped server, or a copy of them. Nothing is written, and no server can start meanwhile.",
+            "With --data: the files of a stopped server, or a copy of them. Nothing is written there, and no server can start meanwhile.",
             "With --backup: a backup, or the copy that a server keeps in its tier.url.",
             "Otherwise: the running server at --url, including its live log."
         })
@@ -114,7 +117,10 @@ final class VerifyCommand implements Callable<Integer> {
             String only = stream;
             all.removeIf(name -> only != null && !name.owner().value().equals(only));
             boolean hasNoFolder = only != null && all.stream().allMatch(StreamName::isJournal);
-            if (hasNoFolder && verify.streams().contains(StreamName.SHARED_QUEUE)) {
+            if (only != null && verify.isInQueue(only, !hasNoFolder)) {
+                terminal.note("the stream has a part in the shared queue, which is checked as a whole");
+                all.add(StreamName.SHARED_QUEUE);
+            } else if (hasNoFolder && !verify.hasPieces() && verify.streams().contains(StreamName.SHARED_QUEUE)) {
                 noteQueue();
                 all.add(0, StreamName.SHARED_QUEUE);
             } else if (only != null && hasNoFolder) {
@@ -123,6 +129,8 @@ final class VerifyCommand implements Callable<Integer> {
             if (only == null) {
                 verify.badFolders().forEach(bad -> print(bad, null));
             }
+            verify.missingFolders(name -> only == null || name.owner().value().equals(only))
+                    .forEach(missing -> print(missing, null));
             for (StreamName name : all) {
                 begin(name, "");
                 verify.check(name, this::checked);
@@ -154,7 +162,8 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void backup(String where) {
         try {
-            BackupCheck check = new BackupCheck(StoreUrl.store(where));
+            ObjectStore store = StoreUrl.store(where);
+            BackupCheck check = new BackupCheck(store);
             if (stream == null) {
                 check.unrecorded().forEach(what -> finding(true, "damage", null, null, what));
             }
@@ -165,6 +174,11 @@ final class VerifyCommand implements Callable<Integer> {
             }
             if (stream != null && hasQueue) {
                 noteQueue();
+            } else if (stream != null && FormatMark.of(store) >= StoredFormat.PIECES) {
+                int unused = check.run(StreamName.SHARED_QUEUE.value(), this::checked);
+                if (hasQueue) {
+                    terminal.note("the stream may have newer events in the shared queue, which is checked as a whole");
+                }
             }
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--backup: " + e.getMessage());

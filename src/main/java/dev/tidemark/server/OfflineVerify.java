@@ -1,28 +1,45 @@
 package dev.tidemark.server;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.config.ConfigurationException;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** The check of a data directory that no server uses. Keeps servers off while reading, and writes nothing. All calls block; one thread. */
+/** The check of a data directory that no server uses. Keeps servers off while reading, and writes nothing there. All calls block; one thread. */
 public final class OfflineVerify implements AutoCloseable {
     private final DataDirectory.Reading data;
     private final StreamRecords.Listing listing;
 
-    private OfflineVerify(DataDirectory.Reading data, StreamRecords.Listing listing) {
+    /** Empty before format 8. */
+    private final StoppedQueue queue;
+
+    private OfflineVerify(DataDirectory.Reading data, StreamRecords.Listing listing) throws IOException {
         this.data = data;
         this.listing = listing;
+        List<StreamRecord> own = listing.streams().stream()
+                .filter(record -> record.id().name().isShared())
+                .toList();
+        queue = hasPieces() ? StoppedQueue.read(data.archive(), own) : StoppedQueue.NONE;
     }
 
     /**
@@ -45,12 +62,59 @@ public final class OfflineVerify implements AutoCloseable {
         } catch (ArchiveException e) {
             data.close();
             throw new ConfigurationException(String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            data.close();
+            throw new ConfigurationException("the index of the shared queue can't be copied to java.io.tmpdir: " + e);
         }
+    }
+
+    /** True if the shared queue has format 8. Only then {@link #isInQueue} knows its streams. */
+    public boolean hasPieces() {
+        return listing.streams().stream()
+                .anyMatch(record -> record.id().name().equals(StreamName.SHARED_QUEUE)
+                        && record.storedFormat() >= StoredFormat.PIECES);
+    }
+
+    /**
+     * True if the shared queue has the record of a stream, and so maybe its newest events.
+     *
+     * @param withJournal true if the record of the stream's journal is enough
+     */
+    public boolean isInQueue(String stream, boolean withJournal) {
+        return queue.streams().stream()
+                .filter(id -> id.name().owner().value().equals(stream))
+                .anyMatch(id -> (withJournal || !id.name().isJournal()) && !isDeleted(id));
+    }
+
+    private boolean isDeleted(StreamId stream) {
+        return queue.deleted().contains(stream)
+                || listing.unfinished().stream().anyMatch(record -> record.id().equals(stream));
+    }
+
+    /** Findings for the folders that the shared queue counts on, and that aren't there. */
+    public List<Finding> missingFolders(Predicate<StreamName> isWanted) {
+        Set<StreamId> there = listing.streams().stream().map(StreamRecord::id).collect(Collectors.toSet());
+        return queue.bases().entrySet().stream()
+                .filter(base -> isWanted.test(base.getKey().name()) && !there.contains(base.getKey()))
+                .filter(base -> base.getValue().watermark().isAfter(Position.ZERO) && !isDeleted(base.getKey()))
+                .map(base -> belowBase(base.getKey(), base.getValue().watermark(), "is missing"))
+                .toList();
+    }
+
+    private static Finding belowBase(StreamId stream, Position base, String state) {
+        return new Finding(
+                Finding.Kind.MISSING,
+                "",
+                Finding.NONE,
+                base,
+                "the folder of " + stream.name() + " " + state + ", and the shared queue has only the events after "
+                        + stream.generation().idText(base));
     }
 
     /** Names of the streams, in their order, each followed by that of its journal. */
     public List<StreamName> streams() {
         return listing.streams().stream()
+                .filter(record -> !queue.deleted().contains(record.id()))
                 .map(record -> record.id().name())
                 .sorted(StreamName.BY_OWNER)
                 .toList();
@@ -74,9 +138,24 @@ public final class OfflineVerify implements AutoCloseable {
             CheckProgress progress;
             do {
                 progress = check.next();
-                told.accept(record.id().generation(), progress);
+                told.accept(
+                        record.id().generation(), progress.end() ? comparedWithBase(record.id(), progress) : progress);
             } while (!progress.end());
         }
+    }
+
+    private CheckProgress comparedWithBase(StreamId stream, CheckProgress end) {
+        ArchiveCount base = queue.bases().get(stream);
+        if (base == null) {
+            return end;
+        }
+        Position last = Position.max(end.last(), Pruning.noted(Archive.folderOf(data.archive(), stream)).last);
+        List<Finding> findings = new ArrayList<>(end.findings());
+        if (last.isBefore(base.watermark())) {
+            findings.add(belowBase(stream, base.watermark(), "ends too early"));
+        }
+        return new CheckProgress(
+                findings, true, end.files(), end.bytes(), end.bytesTotal(), end.events(), end.first(), end.last());
     }
 
     @Override
