@@ -2,6 +2,7 @@ package dev.tidemark.release;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.NewEvent;
@@ -20,15 +21,21 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIf;
 import org.junit.jupiter.api.condition.EnabledIf;
@@ -40,6 +47,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
 class OlderServerIT extends NewerFormatContract {
+    private static final String PIECES_BEGIN = "small folds share one queue from now on";
+
     @Override
     String jar() {
         return System.getProperty("tidemark.release.jar");
@@ -195,6 +204,106 @@ class OlderServerIT extends NewerFormatContract {
                 assertEquals(List.of(4, 5), group.rest());
             });
         }
+    }
+
+    boolean lacksPieces() {
+        return format() < StoredFormat.PIECES;
+    }
+
+    @Test
+    @EnabledIf("lacksPieces")
+    void placesWithPiecesAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(PiecesFormatIT.SAMPLE, "copy with a shared queue");
+    }
+
+    @Test
+    @EnabledIf("lacksPieces")
+    @DisabledIf("isFirstRelease")
+    void aRollingUpgradeUnderLoadLosesNothingAndBeginsPiecesAfterTheLastOlderNode() throws Exception {
+        Path tier = work.resolve("mixed");
+        List<String> fleet =
+                IntStream.range(0, 1_100).mapToObj(n -> "device-" + n).toList();
+        List<String> busy = fleet.subList(0, 8);
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess first = node(jar(), "first", redis);
+                ServerProcess second = node(jar(), "second", redis)) {
+            SOON.until(() -> serves(first, 1) && serves(second, 1));
+            fleet.forEach(
+                    stream -> assertEquals(201, first.api().put(stream, "{}").status()));
+            AtomicReference<Api> door = new AtomicReference<>(second.api());
+            AtomicInteger rounds = new AtomicInteger();
+            AtomicBoolean isOver = new AtomicBoolean();
+            CompletableFuture<Void> load = CompletableFuture.runAsync(() -> {
+                while (!isOver.get()) {
+                    busy.forEach(stream -> appendOnce(door, stream, rounds.get()));
+                    rounds.incrementAndGet();
+                }
+            });
+            Runnable goesOn = () -> {
+                int before = rounds.get();
+                SOON.until(() -> load.isDone() || rounds.get() > before + 3);
+                busy.forEach(stream -> SOON.until(() -> door.get().fold(stream).status() == 200));
+            };
+            try {
+                first.terminate();
+                try (ServerProcess third = nodeWithAuto("third", redis)) {
+                    SOON.until(() -> serves(third, 1) && serves(second, 1));
+                    SOON.until(() -> logs(third, "the shared queue waits for its format"));
+                    door.set(third.api());
+                    goesOn.run();
+                    assertFalse(logs(third, PIECES_BEGIN) || hasMarkOfPieces(tier));
+                    second.terminate();
+                    try (ServerProcess fourth = nodeWithAuto("fourth", redis)) {
+                        SOON.until(() -> serves(third, 1) && serves(fourth, 1));
+                        SOON.atMost(Duration.ofMinutes(2))
+                                .until(() -> logs(third, PIECES_BEGIN) && hasMarkOfPieces(tier));
+                        goesOn.run();
+                        door.set(fourth.api());
+                        third.terminate();
+                        goesOn.run();
+                        isOver.set(true);
+                        load.join();
+                        List<String> all = IntStream.range(0, rounds.get())
+                                .mapToObj(Integer::toString)
+                                .toList();
+                        for (String stream : busy) {
+                            assertEquals(
+                                    all,
+                                    fourth.api().payloads(Api.stream(stream) + "/events?limit=" + (all.size() + 1)),
+                                    stream);
+                        }
+                    }
+                }
+            } finally {
+                isOver.set(true);
+            }
+        }
+    }
+
+    private ServerProcess nodeWithAuto(String name, RedisProcess redis) throws IOException {
+        Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
+        settings.put("TIDEMARK_ARCHIVE_YOUNG_BYTES", "auto");
+        return ServerProcess.start(work.resolve(name), settings);
+    }
+
+    /** Retries as a producer does, until a node has acknowledged the event. */
+    private static void appendOnce(AtomicReference<Api> door, String stream, int seq) {
+        String[] producer = {"Producer-Id", "device", "Producer-Epoch", "0", "Producer-Seq", "" + seq};
+        SOON.pollDelay(Duration.ofMillis(20))
+                .pollInSameThread()
+                .ignoreExceptions()
+                .until(() ->
+                        Release.append(door.get(), stream, "" + seq, producer).status() / 100 == 2);
+    }
+
+    private static boolean logs(ServerProcess node, String text) {
+        return node.log().stream().anyMatch(line -> line.contains(text));
+    }
+
+    private static boolean hasMarkOfPieces(Path tier) {
+        return Stream.of("", "shard-0/", "shard-1/")
+                .anyMatch(place ->
+                        Files.exists(tier.resolve(place + "s/!needs-a-newer-version/format-" + StoredFormat.PIECES)));
     }
 
     private void assertSampleIsRefused(Path packed, String copy) throws Exception {
