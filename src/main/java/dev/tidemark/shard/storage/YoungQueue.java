@@ -50,6 +50,8 @@ final class YoungQueue {
     private static final long ROUND_MS_MAX = 1_000;
 
     private static final int ROUND_PART = 10;
+    /** Few, because the streams of a fleet fill together, and folds must go on. */
+    private static final int MOVES_AT_ONCE = 2;
 
     private final Storage.Ground ground;
     private final Found found;
@@ -184,11 +186,17 @@ final class YoungQueue {
                 "the shared queue can't be tended",
                 () -> work.untilDone(() -> tend(prunable, ground.disk().spareBytes())));
         work.every(BEAT_MS, "the shared queue can't be named in Redis", this::register);
-        work.every(BackgroundWork.OFTEN_MS, "streams can't move to their folders", () -> {
-            Promise<Void> done = Promise.promise();
-            work.onWorker(queue::lookAtMoves).onComplete(looked -> moveNext(streams, store, done));
-            return done.future();
-        });
+        work.every(
+                BackgroundWork.OFTEN_MS,
+                "the tier isn't compared with folders",
+                () -> work.onWorker(queue::lookAtMoves));
+        for (int i = 0; i < MOVES_AT_ONCE; i++) {
+            work.every(BackgroundWork.OFTEN_MS, "streams can't move to their folders", () -> {
+                Promise<Void> done = Promise.promise();
+                moveNext(streams, store, done);
+                return done.future();
+            });
+        }
         Callable<?> looking = () -> {
             look();
             return queue;
@@ -199,7 +207,7 @@ final class YoungQueue {
                 () -> work.awaited(ground.vertx().executeBlocking(looking, false)));
     }
 
-    /** One stream at a time, because the streams of a fleet fill together, and folds must go on. The next fold asks again after a failure. */
+    /** Moves one stream after the other. After a failure, the next fold of that stream asks again. */
     private void moveNext(StreamDirectory streams, StreamStore store, Promise<Void> done) {
         StreamId next = ground.work().isStopping() ? null : queue.takeDueMove();
         if (next == null) {
