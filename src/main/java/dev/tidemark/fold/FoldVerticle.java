@@ -282,7 +282,7 @@ final class FoldVerticle extends VerticleBase {
         fold.running = true;
         fold.beginTurn(TURN_SLICES);
         fold.leaveLane = () -> leaveLane(fold);
-        fold.awaitOutside = this::awaitOutside;
+        fold.awaitOutside = force -> awaitOutside(fold, force);
         long beganNs = clock.monotonicNs();
         long folded = fold.foldedEvents;
         long trimmed = fold.trimmedEvents;
@@ -311,7 +311,9 @@ final class FoldVerticle extends VerticleBase {
         }
     }
 
-    private Future<Void> awaitOutside(CompletableFuture<Void> force) {
+    private Future<Void> awaitOutside(StreamFold fold, CompletableFuture<Void> force) {
+        fold.isOutOfTurn = true;
+        fold.endTurn();
         Promise<Void> forced = Promise.promise();
         var unused = force.whenComplete((done, failure) -> post(() -> forced.complete(null, failure)));
         queue.ended();

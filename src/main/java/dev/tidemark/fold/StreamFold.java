@@ -259,8 +259,6 @@ final class StreamFold {
             return Future.succeededFuture();
         }
         forcing = force;
-        isOutOfTurn = true;
-        endTurn();
         if (urgent || !afterwards.isEmpty()) {
             hurry();
         }

@@ -58,13 +58,14 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     /** See {@link ArchiveStreamStore#archive}. */
     public ArchiveAppender archive(StreamId stream) {
-        ArchiveAppender young = folders.has(stream) ? null : queue.archive(stream);
+        // The row comes first, because the folders forget a young stream when it becomes idle.
+        ArchiveAppender young = queue.has(stream) ? queue.archive(stream) : null;
         return young == null ? queue.archive(stream, folders.archive(stream)) : young;
     }
 
     /** The archive of a stream's folder alone. */
     public ArchiveAppender folder(StreamId stream) {
-        ArchiveAppender ofYoung = folders.has(stream) ? null : queue.findFolder(stream);
+        ArchiveAppender ofYoung = queue.hasFolder(stream) ? queue.findFolder(stream) : null;
         return ofYoung == null ? folders.archive(stream) : ofYoung;
     }
 

@@ -249,7 +249,7 @@ class NamesIT {
         Set<String> folders = new HashSet<>();
         for (String file : SERVER.files()) {
             assertTrue(
-                    Set.of("archive", "acknowledged", "id", "lock", "reservation")
+                    Set.of("archive", "acknowledged", "id", "lock", "new-data", "reservation")
                             .contains(file.split("/", -1)[0]),
                     file);
             if (file.matches("archive/[^/]+") && !file.equals(OF_ALL_STREAMS)) {

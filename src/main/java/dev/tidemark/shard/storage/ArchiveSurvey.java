@@ -139,9 +139,10 @@ final class ArchiveSurvey implements Orphans.Ports {
 
     // ---- for events that dead processes left in Redis
 
+    /** Few of these run at a time, so they must not wait for a round of the shared queue. */
     @Override
     public Future<?> fold(LiveStream stream) {
-        return fold.fold(stream);
+        return fold.foldAll(stream);
     }
 
     @Override

@@ -55,7 +55,8 @@ public final class NumberedStream implements LiveStream {
 
     private final TierSync.Ports shard = answering(TierSync.Ports.class, question -> switch (question) {
         case "streams" -> List.of(this);
-        case "source" -> source;
+        case "sources" -> List.of(source);
+        case "idleFolders" -> Map.of();
         case "sharedQueue" -> Optional.empty();
         case "hasAllAcknowledged" -> LastFold.hasAll(this, count(), acknowledged);
         default -> throw new AssertionError("a numbered stream has no " + question);
