@@ -114,6 +114,11 @@ public interface ArchiveAppender extends ArchiveReader {
      */
     Position entryOf(int stripe, long ordinal, Position after);
 
+    /** Runs writes that retention needs before it can remove a file. They may use the room that folds leave on a full disk. */
+    default void makingRoom(Runnable writes) {
+        writes.run();
+    }
+
     /** Free bytes on the archive's disk. */
     default long freeBytes() {
         return Long.MAX_VALUE;

@@ -140,10 +140,13 @@ final class Moves {
         if (!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) {
             return oldestEnds;
         }
-        if (queue.writesPieces() && queue.host().isPlain(id)) {
-            move(row);
+        Runnable move = queue.writesPieces() && queue.host().isPlain(id)
+                ? () -> move(row)
+                : () -> leave(row, new byte[0], UnaryOperator.identity());
+        if (folder != null && hasFile) {
+            folder.makingRoom(move);
         } else {
-            leave(row, new byte[0], UnaryOperator.identity());
+            move.run();
         }
         return Position.MAX;
     }

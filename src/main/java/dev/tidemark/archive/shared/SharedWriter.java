@@ -228,7 +228,7 @@ final class SharedWriter {
 
     private long reserveBytes(Change change, @Nullable Head before, @Nullable Head next) {
         boolean creates = before == null && next != null && next.kind() == Head.Kind.STREAM;
-        return creates || change.excerpts() != null
+        return creates || change.bytes() > 0
                 ? DiskReserve.GROWTH_BYTES
                 : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }

@@ -518,7 +518,18 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @Override
     public Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
         Seen now = seen();
-        Position next = now == null ? Position.MAX : queue.moves.beforePrune(now.row, olderThan, bytesMax);
+        Position next;
+        try {
+            next = now == null ? Position.MAX : queue.moves.beforePrune(now.row, olderThan, bytesMax);
+        } catch (ArchiveException failure) {
+            // The older files can go without the move, and the disk may need that.
+            var unused = pruneFolder(olderThan, bytesMax, keptMs, through);
+            throw failure;
+        }
+        return Position.min(next, pruneFolder(olderThan, bytesMax, keptMs, through));
+    }
+
+    private Position pruneFolder(Position olderThan, long bytesMax, long keptMs, Position through) {
         return ofFolder(
                 folder -> {
                     List<Gap> before = folder.removed();
@@ -526,9 +537,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
                     if (!folder.removed().equals(before)) {
                         queue.pruned();
                     }
-                    return Position.min(next, oldestEnds);
+                    return oldestEnds;
                 },
-                next);
+                Position.MAX);
     }
 
     @Override

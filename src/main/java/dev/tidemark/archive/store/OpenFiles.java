@@ -24,6 +24,8 @@ public final class OpenFiles {
     private final StreamArchive owner;
     private final Archive archive;
     private final ArchiveFolder folder;
+    /** True during a write that lets a file go. */
+    volatile boolean makesRoom;
 
     // Guarded by `opening`, which is held only briefly.
     private final Object opening = new Object();
@@ -187,7 +189,7 @@ public final class OpenFiles {
 
     /** The space that a write must leave free. The writer of the shared queue keeps more by itself, by the kind of each entry. */
     long reserveBytes() {
-        return isShared() ? DiskReserve.LAST_BYTES : DiskReserve.GROWTH_BYTES;
+        return isShared() ? DiskReserve.LAST_BYTES : makesRoom ? DiskReserve.CHANGE_BYTES : DiskReserve.GROWTH_BYTES;
     }
 
     boolean isAdopted() {

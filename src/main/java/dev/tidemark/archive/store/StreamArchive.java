@@ -414,6 +414,16 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         change(() -> writer.hole(through));
     }
 
+    @Override
+    public void makingRoom(Runnable writes) {
+        files.makesRoom = true;
+        try {
+            writes.run();
+        } finally {
+            files.makesRoom = false;
+        }
+    }
+
     private interface Change {
         void run() throws IOException;
     }
