@@ -1,5 +1,6 @@
 package dev.tidemark.archive.shared;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
@@ -8,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The folders of the streams that have rows in a shared queue. Calls block, unless noted. */
 public interface Folders {
     /** Writes and forces a folder, in the place of one that may be there. After a failure there is none. */
+    @CanIgnoreReturnValue
     ArchiveAppender write(StreamRecord record, String note, byte[] excerpts);
 
     /** Appends and forces excerpts that follow a folder's end. */

@@ -172,7 +172,7 @@ final class Moves {
         }
         Runnable ends = queue.host().beginMove(row.id());
         if (isFirst) {
-            var unused = queue.folders.write(record, head.note(), unmoved.bytes());
+            queue.folders.write(record, head.note(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
         }
@@ -255,7 +255,7 @@ final class Moves {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(Summary.decode(row.summary));
             Runnable ends = queue.host().beginMove(id);
-            var unusedFolder = queue.folders.write(record, head.note(), all);
+            queue.folders.write(record, head.note(), all);
             ends.run();
             queue.becomeDirect(row);
             return;

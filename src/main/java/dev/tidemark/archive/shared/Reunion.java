@@ -1,5 +1,6 @@
 package dev.tidemark.archive.shared;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecords;
@@ -73,21 +74,17 @@ public final class Reunion {
             return folder;
         }
         StreamRecord newer = folder.revision() > young.revision() ? folder : young;
-        try {
-            if (folder.revision() < young.revision()) {
-                queue.folders.put(young);
-            } else if (folder.revision() > young.revision()) {
-                queue.rows.apply(row.entry, head.with(folder));
-                queue.compactSoon();
-            }
-            settle(row, newer);
-        } catch (ArchiveException e) {
-            LOG.warn("{} stays as the shared queue has it: {}", young.id(), e.getMessage());
+        if (folder.revision() < young.revision()) {
+            attempt(young, () -> queue.folders.put(young));
+        } else if (folder.revision() > young.revision()) {
+            queue.rows.apply(row.entry, head.with(folder));
+            queue.compactSoon();
         }
+        settle(row, newer);
         return row.isDirect ? newer : null;
     }
 
-    /** Opens the folder only if the row may not tell the stream's end. */
+    /** Opens the folder only if the row may not tell the stream's end. The start fails if that can't be done, because either may have more. */
     private void settle(Row row, StreamRecord record) {
         Summary summary = Summary.decode(row.summary);
         Base base = summary.base();
@@ -97,22 +94,32 @@ public final class Reunion {
         }
         folder.open();
         if (!summary.isBeyond(folder.totals())) {
-            try {
-                queue.moves.noteDirect(row);
-            } finally {
-                if (base == null || base.isDirect() || isAhead(folder.totals(), summary)) {
-                    queue.becomeDirect(row);
-                }
+            // A row that tells the end stays right until the folder grows, so the stream needn't become direct.
+            if (attempt(record, () -> queue.moves.noteDirect(row)) || isAhead(folder.totals(), summary)) {
+                queue.becomeDirect(row);
             }
         } else if (base != null) {
-            queue.moves.leave(row, new byte[0], UnaryOperator.identity());
+            attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
         } else {
             SmallArchive all =
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
-            if (all.totals().lastOrdinal(0) > folder.lastOrdinal(0)) {
-                var unused = queue.folders.write(record, row.head().note(), all.bytes());
+            if (all.totals().lastOrdinal(0) <= folder.lastOrdinal(0)
+                    || attempt(
+                            record, () -> queue.folders.write(record, row.head().note(), all.bytes()))) {
+                queue.becomeDirect(row);
             }
-            queue.becomeDirect(row);
+        }
+    }
+
+    /** Runs a write that a full disk may refuse. False if it has failed. */
+    @CanIgnoreReturnValue
+    private static boolean attempt(StreamRecord stream, Runnable write) {
+        try {
+            write.run();
+            return true;
+        } catch (ArchiveException e) {
+            LOG.warn("the folder of {} and its row stay as they are: {}", stream.id(), e.getMessage());
+            return false;
         }
     }
 
