@@ -49,7 +49,8 @@ class OlderDataIT {
                 }
             }
             assertFalse(events.isEmpty());
-            IntStream.range(0, FLEET)
+            // So many folders take long, and only the oldest sample gets them: the others reach format 8 from format 6.
+            IntStream.range(0, sample.startsWith("releases/") ? FLEET : 1)
                     .forEach(n -> assertEquals(201, api.put("device-" + n, "{}").status()));
             events.put("device-0", List.of());
             goOn(api, events);

@@ -213,7 +213,8 @@ class OlderServerIT extends NewerFormatContract {
     @Test
     @EnabledIf("lacksPieces")
     void placesWithPiecesAreRefusedAndStayAsTheyAre() throws Exception {
-        assertSampleIsRefused(PiecesFormatIT.SAMPLE, "copy with a shared queue");
+        // A backup keeps the format of its streams.
+        assertDataAndTierAreRefused(PiecesFormatIT.SAMPLE, "copy with a shared queue");
     }
 
     @Test
@@ -242,7 +243,10 @@ class OlderServerIT extends NewerFormatContract {
             Runnable goesOn = () -> {
                 int before = rounds.get();
                 SOON.until(() -> load.isDone() || rounds.get() > before + 3);
-                busy.forEach(stream -> SOON.until(() -> door.get().fold(stream).status() == 200));
+                busy.forEach(stream -> SOON.untilAsserted(() -> {
+                    Api.Answer folded = door.get().fold(stream);
+                    assertEquals(200, folded.status(), folded::text);
+                }));
             };
             try {
                 first.terminate();
@@ -307,6 +311,12 @@ class OlderServerIT extends NewerFormatContract {
     }
 
     private void assertSampleIsRefused(Path packed, String copy) throws Exception {
+        assertDataAndTierAreRefused(packed, copy);
+        Path backup = work.resolve("newer/backup");
+        assertRefused(copy, backup, "restored", Map.of(), "restore", backup.toString());
+    }
+
+    private void assertDataAndTierAreRefused(Path packed, String copy) throws Exception {
         Path sample = Files.createDirectories(work.resolve("newer"));
         Release.tar("-xzf", packed, "--no-same-owner", "-C", sample);
         for (String part : List.of("archive", "redis")) {
@@ -314,8 +324,6 @@ class OlderServerIT extends NewerFormatContract {
         }
         Path tier = sample.resolve("tier");
         assertRefused(copy, tier, "new", Release.withTier(tier), "serve", "--port", "0");
-        Path backup = sample.resolve("backup");
-        assertRefused(copy, backup, "restored", Map.of(), "restore", backup.toString());
     }
 
     @Test
