@@ -150,6 +150,8 @@ public final class ShardIds {
 
     /** Writes down that the shard stopped in order, with everything folded. Blocks. */
     public void writeStop(Collection<KeeperStream> streams) {
+        // Events in an acceptance window stay in Redis, and only their notes would tell of a loss.
+        acknowledged.force();
         IdReservation.Stop stop = store.stop(ids, streams);
         file.write(before.stopped(ids, stop, found.live().facts().runId()));
     }

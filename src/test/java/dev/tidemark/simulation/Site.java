@@ -165,7 +165,9 @@ final class Site {
             // A server's ports finish their requests first.
             awaitResponses();
         }
-        owner.await("the stop", owner.stop());
+        if (owner.await("the stop", owner.stop()) && plan.losesPower()) {
+            owner.machine.hasStopped();
+        }
         kill(machineToo);
     }
 

@@ -129,6 +129,13 @@ public final class SimulatedMachine implements Machine {
         world.afterTask.run();
     }
 
+    /** Notes a stop in order, which has forced the file of acknowledgements without passing the disk. */
+    public void hasStopped() {
+        if (alive) {
+            disk.rememberAcknowledged(data);
+        }
+    }
+
     // ---- for the shard
 
     @Override
