@@ -172,7 +172,8 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         FoldVerticle lane = fold.of(stream);
         return lane.quiet(stream)
                 .compose(quiet -> liveLog.delete(stream, 1))
-                .compose(deleted -> written(stream, queue.remove(stream)))
+                .compose(deleted -> lane.exclusively(stream, Executors.callable(() -> queue.removeFailedMove(stream))))
+                .compose(alone -> written(stream, queue.remove(stream)))
                 .compose(gone -> lane.exclusively(stream, Executors.callable(() -> lane.forget(stream))))
                 .onSuccess(forgotten -> removed.run())
                 .<Void>mapEmpty()

@@ -233,6 +233,18 @@ public final class IdleStreams {
         return stream;
     }
 
+    /**
+     * True if the registry names a direct stream; else has it named. A start takes a young stream that the registry lacks for an idle one, and
+     * Redis may have lost the entry while the stream didn't need it.
+     */
+    public boolean isRegistered(KeeperStream stream) {
+        Future<?> asked = stream.idling().registration;
+        if (asked == null || asked.failed()) {
+            stream.idling().registration = directory.whileUnchanged(stream, () -> keys.register(stream.record()));
+        }
+        return asked != null && asked.succeeded();
+    }
+
     // ---- waking
 
     /**

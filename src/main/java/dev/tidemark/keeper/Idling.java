@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a stream that outlasts its time without use. An idle stream has no keeper, no keys in Redis, and no place in any round. Its
@@ -20,6 +21,8 @@ final class Idling {
     /** True if the registry in Redis may lack the stream, although its keys must stay as they are. */
     volatile boolean isUnregistered;
 
+    /** The entry in the registry with which a direct stream may become young, maybe still under way; null if it wasn't asked for. */
+    volatile @Nullable Future<?> registration;
     /** True if the previous process may have left events in Redis. Only an opening tells. */
     volatile boolean isUnchecked;
     /** True if the stream was read or written since the last look. */

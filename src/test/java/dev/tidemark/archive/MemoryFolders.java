@@ -56,6 +56,12 @@ public abstract class MemoryFolders implements Folders {
     }
 
     @Override
+    public void remove(StreamId stream) {
+        records.remove(stream);
+        folders.remove(stream);
+    }
+
+    @Override
     public void put(StreamRecord record) {
         records.put(record.id(), record);
     }

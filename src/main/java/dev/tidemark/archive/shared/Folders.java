@@ -8,12 +8,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The folders of the streams that have rows in a shared queue. Calls block, unless noted. */
 public interface Folders {
-    /** Writes and forces a folder, in the place of one that may be there. After a failure there is none. */
+    /** Writes and forces a folder, in the place of one that may be there. After a failure there is none, unless {@link #remove} fails too. */
     @CanIgnoreReturnValue
     ArchiveAppender write(StreamRecord record, String note, byte[] excerpts);
 
     /** Appends and forces excerpts that follow a folder's end. */
     void extend(StreamRecord record, byte[] excerpts);
+
+    /** Removes a folder. No error if there is none. */
+    void remove(StreamId stream);
 
     /** The archive of a folder. Doesn't block. */
     ArchiveAppender of(StreamRecord record);

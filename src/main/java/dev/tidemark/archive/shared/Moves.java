@@ -172,6 +172,7 @@ final class Moves {
         }
         Runnable ends = queue.host().beginMove(row.id());
         if (isFirst) {
+            row.mayHaveFolder = true;
             queue.folders.write(record, head.note(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
@@ -255,6 +256,7 @@ final class Moves {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(Summary.decode(row.summary));
             Runnable ends = queue.host().beginMove(id);
+            row.mayHaveFolder = true;
             queue.folders.write(record, head.note(), all);
             ends.run();
             queue.becomeDirect(row);
@@ -289,7 +291,7 @@ final class Moves {
 
     /** Gives a direct stream a row, if it may have one now. */
     void enter(StreamId id, ArchiveAppender folder) {
-        if (!queue.writesPieces() || !queue.host().isPlain(id)) {
+        if (!queue.writesPieces() || !queue.host().isPlain(id) || !queue.host().mayEnter(id)) {
             return;
         }
         Position last = folder.prove();

@@ -23,6 +23,11 @@ public interface QueueHost {
         return false;
     }
 
+    /** True if a direct stream may get a row now. Otherwise the shard sees to it that a later call succeeds. */
+    default boolean mayEnter(StreamId stream) {
+        return true;
+    }
+
     /** True if the tier has a folder up to a position, or if nothing waits for the tier. */
     default boolean isCopied(StreamId folder, Position through) {
         return true;

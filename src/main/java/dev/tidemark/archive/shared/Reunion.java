@@ -101,6 +101,7 @@ public final class Reunion {
         } else if (base != null) {
             attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
         } else {
+            row.mayHaveFolder = true;
             SmallArchive all =
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
             if (all.totals().lastOrdinal(0) <= folder.lastOrdinal(0)

@@ -49,6 +49,8 @@ final class Row {
     /** True if the stream was deleted with a folder. Its entry then goes with the folder's tombstone. */
     volatile boolean endedInFolder;
 
+    /** True if a folder was begun. A failed move may have left a part of it, which a start would take for the stream. */
+    volatile boolean mayHaveFolder;
     /** True if only memory has the tombstone. */
     volatile boolean lacksTombstone;
     /** Guarded by {@link Rows}. */

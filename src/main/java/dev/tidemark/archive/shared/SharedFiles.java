@@ -197,6 +197,12 @@ public final class SharedFiles implements Folders {
     }
 
     @Override
+    public void remove(StreamId stream) {
+        archives.delete(stream);
+        records.remove(stream);
+    }
+
+    @Override
     public void put(StreamRecord record) {
         records.create(record);
     }
@@ -216,8 +222,7 @@ public final class SharedFiles implements Folders {
         } catch (IOException | RuntimeException e) {
             ArchiveException failure = Disk.failed(record.id() + " can't get a folder", e);
             try {
-                archives.delete(record.id());
-                records.remove(record.id());
+                remove(record.id());
             } catch (ArchiveException stays) {
                 failure.addSuppressed(stays);
             }

@@ -526,6 +526,14 @@ public final class SharedQueue implements YoungStreams {
         }
     }
 
+    /** Removes what a failed move has left of a deleted stream without a folder. Blocks. Comes before {@link #remove}. */
+    public void removeFailedMove(StreamId stream) {
+        Row row = row(stream);
+        if (row != null && row.mayHaveFolder) {
+            folders.remove(stream);
+        }
+    }
+
     /** Takes a stream or its tombstone out of the queue. No error if there is neither. */
     public CompletableFuture<Void> remove(StreamId stream) {
         return row(stream) == null

@@ -328,6 +328,12 @@ public class OnDisk implements Storage {
         }
 
         @Override
+        public boolean mayEnter(StreamId id) {
+            KeeperStream stream = streams().find(id);
+            return stream != null && young.isRegistered() && young.idle().isRegistered(stream);
+        }
+
+        @Override
         public boolean isCopied(StreamId folder, Position through) {
             return tierHas(folder, through) || prunable().of(folder).equals(Position.MAX);
         }

@@ -84,6 +84,11 @@ final class YoungQueue {
         return queueId != null;
     }
 
+    /** True once Redis names the queue. From then on, the next start notices if Redis loses its registry. */
+    boolean isRegistered() {
+        return isRegistered;
+    }
+
     IdleStreams idle() {
         return Objects.requireNonNull(idle);
     }
