@@ -305,7 +305,7 @@ final class Moves {
             return;
         }
         ArchiveTotals end = folder.totals();
-        Finish finish = record.life() == null ? null : finishOf(folder);
+        Finish finish = finishOf(folder);
         Position first = folder.earliest();
         int firstCycle = first.equals(Position.ZERO)
                 ? RollFiles.NONE

@@ -5,6 +5,7 @@ import static dev.tidemark.archive.ArchiveContract.ids;
 import static dev.tidemark.archive.ArchiveContract.readAll;
 import static dev.tidemark.archive.shared.QueueOnDisk.ID;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
@@ -149,6 +151,20 @@ class PiecesTest {
             assertLacksOnly(events.get(2), events, disk.archive);
             disk.queue.move(ID);
             assertLacksOnly(events.get(2), events, disk.archive);
+        }
+    }
+
+    @Test
+    void aDirectStreamTakesItsFinishIntoItsRow() throws IOException {
+        try (QueueOnDisk disk = new QueueOnDisk(dir, 1_000)) {
+            Position end = Sample.at(4, 0);
+            Event finish =
+                    new Event(end, end, 4, Event.NO_TIME, false, Finish.STORED_TYPE, null, Finish.payload("done"));
+            fold(disk.archive, List.of(noise(1, 1), noise(2, 2), noise(3, 3), finish));
+            disk.tend();
+            assertFalse(disk.queue.has(ID));
+            disk.queue.rest(ID, Position.ZERO).join();
+            assertEquals(new Finish(end, "done"), disk.queue.find(ID.name()).finish());
         }
     }
 
