@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -82,6 +83,9 @@ public final class TakeOver {
 
     /** The shared queue, if the preparation has read it. */
     private volatile SharedFiles.@Nullable Opened early;
+
+    /** Made by {@link #open}. A pool of the preparation would end with the interim owner's deployment, and drop the queue's writes. */
+    private volatile @Nullable Executor writer;
 
     private volatile @Nullable Claiming claimed;
     private volatile boolean followsInterim;
@@ -126,6 +130,7 @@ public final class TakeOver {
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
     public Future<ShardState> open(DataDirectory data, boolean doubted, FormatGate formats) {
+        writer = DiskStart.writer(vertx);
         Claiming claiming = new Claiming(data, Objects.requireNonNullElseGet(connected, () -> liveLog(data)), doubted);
         claimed = claiming;
         return Succession.run(claiming, doubted)
@@ -174,8 +179,9 @@ public final class TakeOver {
     }
 
     private SharedFiles.Opened queue(DataDirectory data) throws IOException {
+        Executor ofOwner = task -> Objects.requireNonNull(writer).execute(task);
         return new SharedFiles(data, new StreamRecords(data.archive(), machine.disk()), archive(data))
-                .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), DiskStart.writer(vertx));
+                .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), ofOwner);
     }
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */

@@ -271,6 +271,11 @@ class InterimIT {
                         .size());
         assertTrue(second.log().stream().anyMatch(line -> line.contains("Redis alone serves")));
         assertFalse(isInterim(next));
+
+        // The shared queue was opened under the interim owner, and takes writes after its end.
+        append(next, "idle", "3");
+        await(() -> next.fold("idle").status() == 200);
+        assertEquals(3, next.seam("idle").getLong("archived_events"));
     }
 
     @Test
