@@ -285,6 +285,11 @@ class PipelineSimulationTest {
             FoldCycle newCycle(KeeperWorld of, LiveLogTrimmer trimmer, SafeMark safe) {
                 return new FoldCycle(of, of.liveLog, trimmer, new Windows(), safe, of.clock) {
                     @Override
+                    Position proveBeforeFold(StreamFold fold) {
+                        return prove(fold);
+                    }
+
+                    @Override
                     Position prove(StreamFold fold) {
                         return fold.archive.readableThrough();
                     }
