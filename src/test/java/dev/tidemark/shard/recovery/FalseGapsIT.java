@@ -49,7 +49,8 @@ class FalseGapsIT {
             create(api, "{\"stripes\":3}", "striped");
             assertEquals(200, api.put("young", "{\"expire_after\":\"1d\"}").status());
             again = restore(server, "third");
-            await(() -> api.get("/metrics").text().contains("tidemark_streams_idle 2"));
+            // All but the striped one, so also the two restored streams.
+            await(() -> api.get("/metrics").text().contains("\ntidemark_streams_idle 4.0\n"));
             assertEquals(List.of(), withGaps(api, "idle"));
             create(api, "{}", "grouped");
             assertEquals(
