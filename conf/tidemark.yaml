@@ -25,6 +25,8 @@ http:
   body_timeout: 30s
   # A connection is closed if the headers of its next request don't arrive within this time. 1s to 1h.
   idle_timeout: 60s
+  # Longest wait of a long poll at /v1/stream/ (docs/durable-streams.md). 100ms to 5m.
+  long_poll: 20s
   # Interval of WebSocket pings. A client that doesn't respond within another interval is disconnected. 500ms to 5m.
   websocket_ping: 20s
   # Compress events for WebSocket clients that offer it (permessage-deflate). An event is compressed once for all of them that

@@ -15,23 +15,27 @@ import org.jspecify.annotations.Nullable;
  * The extras of an event in a block, as numbers and texts:
  *
  * <pre>
- *   parts        0 for no extras; else 1, plus 2 with a producer, plus 4 with a request
+ *   parts        0 for no extras; else 1, plus 2 with a producer, plus 4 with a request, plus 8 with a sequence
  *   [producer]   id, epoch, seq
  *   [request]    body hash: high, low; number of events; number of starts, starts; number of lengths, lengths
  *   voided       number of ranges; first and last ordinal of each
+ *   [sequence]   text
  * </pre>
  */
 final class ExtrasBytes {
     private static final int PRESENT = 1;
     private static final int PRODUCER = 2;
     private static final int REQUEST = 4;
-    private static final int NUMBERS_MAX = 10 + 2 * RequestIds.RUNS_MAX;
+    private static final int SEQUENCE = 8;
+    private static final int NUMBERS_MAX = 11 + 2 * RequestIds.RUNS_MAX;
 
     private ExtrasBytes() {}
 
     static long bytesMax(EventExtras extras) {
         Producer producer = extras.producer();
+        String sequence = extras.sequence();
         return (producer == null ? 0 : 3L * producer.id().length())
+                + (sequence == null ? 0 : 3L * sequence.length())
                 + ColumnWriter.NUMBER_BYTES_MAX
                         * (NUMBERS_MAX + 2L * extras.voided().size());
     }
@@ -43,7 +47,8 @@ final class ExtrasBytes {
         }
         Producer producer = extras.producer();
         RequestMark request = extras.request();
-        to.number(PRESENT | (producer == null ? 0 : PRODUCER) | (request == null ? 0 : REQUEST));
+        String sequence = extras.sequence();
+ to.number(PRESENT | (producer == null ? 0 : PRODUCER) | (request == null ? 0 : REQUEST) | (sequence == null ? 0 : SEQUENCE));
         if (producer != null) {
             to.text(producer.id());
             to.number(producer.epoch());
@@ -63,11 +68,14 @@ final class ExtrasBytes {
             to.number(range.first());
             to.number(range.last());
         }
+        if (sequence != null) {
+            to.text(sequence);
+        }
     }
 
     /** @throws IllegalArgumentException if no extras stand there */
     static @Nullable EventExtras read(ColumnReader from) {
-        int parts = from.upTo(PRESENT | PRODUCER | REQUEST);
+        int parts = from.upTo(PRESENT | PRODUCER | REQUEST | SEQUENCE);
         if (parts == 0) {
             return null;
         }
@@ -77,7 +85,7 @@ final class ExtrasBytes {
         for (int left = from.count(); left > 0; left--) {
             voided.add(new OrdinalRange(from.number(), from.number()));
         }
-        return new EventExtras(producer, request, voided);
+        return new EventExtras(producer, request, voided, (parts & SEQUENCE) == 0 ? null : from.text());
     }
 
     private static RequestMark request(ColumnReader from) {

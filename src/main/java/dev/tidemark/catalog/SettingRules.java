@@ -63,6 +63,7 @@ final class SettingRules {
         merged.remove(Setting.SPREAD, 1L);
         merged.remove(Setting.FINISH_AFTER_IDLE, Units.NONE);
         merged.remove(Setting.EXPIRE_AFTER, Units.NONE);
+        merged.entrySet().removeIf(chose -> chose.getKey().isOptional() && chose.getValue().equals(chose.getKey().defaultValue()));
         return merged;
     }
 
@@ -95,6 +96,12 @@ final class SettingRules {
             throw Problem.badParameter(
                     Setting.FINISH_AFTER_IDLE.key(),
                     "finish_after_idle isn't possible in an adopted stream: only other programs write it");
+        }
+        for (Setting setting : chosen.keySet()) {
+            if (stream.generation().isAdopted() && setting.isOptional()) {
+                throw Problem.badParameter(
+                        setting.key(), setting.key() + " isn't possible in an adopted stream: only other programs write it");
+            }
         }
         try {
             return defaults(stream).with(chosen);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param life null until the stream gets a lifetime, or is about to be finished
  * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss
  *     took nothing of this stream. Times couldn't prove that, because clocks and ids may be ahead
- * @param eventsFormat the {@link StoredFormat} that the events of a journal need; 0 if any server with groups reads them
+ * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record tells
  */
 public record StreamRecord(
         StreamId id,

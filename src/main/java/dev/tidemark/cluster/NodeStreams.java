@@ -1,5 +1,6 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
@@ -104,6 +105,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     @Override
     public Future<AppendResult> append(AppendRequest request) {
         return call(request.name(), shard -> shard.ingest().append(request));
+    }
+
+    @Override
+    public DurableWrites durable(StreamName name) {
+        return of(name).ingest().durable(name);
     }
 
     @Override

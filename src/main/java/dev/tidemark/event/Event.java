@@ -40,6 +40,11 @@ public record Event(
         return extras == null ? List.of() : extras.voided();
     }
 
+    /** See {@link EventExtras}. */
+    public @Nullable String sequence() {
+        return extras == null ? null : extras.sequence();
+    }
+
     @Override
     public String toString() {
         return "event " + id + " #" + ordinal + ", " + payload.length + " bytes of " + type;

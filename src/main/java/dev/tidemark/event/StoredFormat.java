@@ -11,7 +11,7 @@ import java.util.Map;
 public final class StoredFormat {
     /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
     private static final Map<Setting, Integer> NEWER_SETTINGS =
-            Map.of(Setting.SPREAD, 2, Setting.FINISH_AFTER_IDLE, 5, Setting.EXPIRE_AFTER, 5);
+            Map.of(Setting.SPREAD, 2, Setting.FINISH_AFTER_IDLE, 5, Setting.EXPIRE_AFTER, 5, Setting.EXPIRE_FROM, 9, Setting.EXPIRE_AT, 9, Setting.CONTENT_TYPE, 9);
 
     /** The format that brought packs in the live log, and blocks in the archive, the tier and backups. */
     public static final int BLOCKS = 3;
@@ -31,11 +31,14 @@ public final class StoredFormat {
     /** The format that brought pieces in the shared queue, and rows for streams with a folder and for journals. */
     public static final int PIECES = 8;
 
+    /** The format that brought a stream's {@code content_type}, {@code expire_at} and {@code expire_from}, and an event's sequence. */
+    public static final int DURABLE_STREAMS = 9;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return PIECES;
+        return DURABLE_STREAMS;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import dev.tidemark.event.Event;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
@@ -21,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stripes by their numbers
  * @param finish null unless the newest archived event is one
+ * @param sequence that of the newest archived event; null if it has none
  */
-public record StreamEnd(List<Stripe> stripes, @Nullable Finish finish, ArchiveCount count, Figures figures) {
+public record StreamEnd(List<Stripe> stripes, @Nullable Finish finish, @Nullable String sequence, ArchiveCount count, Figures figures) {
 
     /** @param requests those of producers; null if they are too many to keep */
     public record Stripe(Archived archived, @Nullable List<StoredRequest> requests) {}
@@ -35,6 +37,7 @@ public record StreamEnd(List<Stripe> stripes, @Nullable Finish finish, ArchiveCo
         Archived nothing = new Archived(Position.ZERO, 0, 0, List.of(), Position.ZERO, null, Position.ZERO);
         return new StreamEnd(
                 Collections.nCopies(stripes, new Stripe(nothing, List.of())),
+                null,
                 null,
                 new ArchiveCount(Position.ZERO, Map.of(), 0),
                 new Figures(Position.ZERO, 0, 0, List.of()));
@@ -53,9 +56,11 @@ public record StreamEnd(List<Stripe> stripes, @Nullable Finish finish, ArchiveCo
                 .toList();
         boolean isUnfinished =
                 stream.finish() == null && (stream.isIdle() || stream.snapshot().isOpen());
+        Event newest = isUnfinished && !stream.isSequenced() ? null : ArchivedStripes.newest(archive);
         return new StreamEnd(
                 stripes,
-                isUnfinished ? null : Finish.of(ArchivedStripes.newest(archive)),
+                Finish.of(newest),
+                newest == null ? null : newest.sequence(),
                 archive.count(),
                 new Figures(whole.earliest(), whole.events(), whole.bytes(), whole.removed()));
     }

@@ -1,5 +1,7 @@
 package dev.tidemark.http;
 
+import dev.tidemark.http.durable.DurableRoutes;
+import dev.tidemark.http.durable.LiveReads;
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
@@ -69,6 +71,7 @@ public final class HttpEdge extends VerticleBase {
     private final Admission admission;
     private final FollowRoutes follow;
     private final ConsumerRoutes consumers;
+    private final LiveReads liveReads;
     private final Routes routes;
     private final @Nullable SpreadMap spreads;
     private final Front.@Nullable Options cluster;
@@ -108,7 +111,9 @@ public final class HttpEdge extends VerticleBase {
         admission = new Admission(options);
         follow = new FollowRoutes(backend, limits, options, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
-        routes = new Routes(vertx, backend, follow, consumers, options.limits(), figures, clock);
+        liveReads = new LiveReads(limits, follow.figures, options.timeouts(), clock);
+ DurableRoutes durable = new DurableRoutes(backend, liveReads, options.limits(), figures);
+ routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), figures, clock);
     }
 
     public BodyMemory bodies() {
@@ -189,7 +194,7 @@ public final class HttpEdge extends VerticleBase {
     }
 
     private boolean makesRoom() {
-        return follow.makesRoom() || consumers.makesRoom() || (front != null && front.makesRoom());
+        return follow.makesRoom() || consumers.makesRoom() || liveReads.makesRoom() || (front != null && front.makesRoom());
     }
 
     /** True while a request or a subscription is under way. */
@@ -218,6 +223,7 @@ public final class HttpEdge extends VerticleBase {
         }
         follow.tick(nowNs);
         consumers.tick(nowNs);
+ liveReads.tick(nowNs);
         if (front != null) {
             front.tick(nowNs);
         }
@@ -308,6 +314,7 @@ public final class HttpEdge extends VerticleBase {
         stopping = true;
         follow.stop();
         consumers.stop();
+ liveReads.stop();
         Promise<Void> quiet = Promise.promise();
         awaitQuiet(quiet, clock.monotonicNs());
         return quiet.future().eventually(() -> {

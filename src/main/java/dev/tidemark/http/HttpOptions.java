@@ -69,6 +69,7 @@ public record HttpOptions(
      * @param pongMs time in which a ping must be answered
      * @param closeMs time that a shutdown, or the closing of one WebSocket, may take
      * @param partMs time for which a shutdown leaves unused connections open, so that a request under way is answered and not cut off
+     * @param longPollMs longest wait of a long poll
      */
     public record Timeouts(
             long idleMs,
@@ -78,7 +79,8 @@ public record HttpOptions(
             long pingMs,
             long pongMs,
             long closeMs,
-            long partMs) {
-        public static final Timeouts DEFAULT = new Timeouts(60_000, 30_000, 2_000, 15_000, 20_000, 20_000, 5_000, 0);
+            long partMs,
+ long longPollMs) {
+        public static final Timeouts DEFAULT = new Timeouts(60_000, 30_000, 2_000, 15_000, 20_000, 20_000, 5_000, 0, 20_000);
     }
 }

@@ -42,6 +42,18 @@ public final class Parameters {
         return parameters;
     }
 
+    /** The same as {@link #of}, but other names are ignored. */
+    public static Parameters among(@Nullable String query, List<String> known) {
+        Parameters parameters = new Parameters(known);
+        for (String pair : query == null ? new String[0] : query.split("&", -1)) {
+            int equals = pair.indexOf('=');
+            if (known.contains(equals < 0 ? pair : pair.substring(0, equals))) {
+                parameters.add(pair);
+            }
+        }
+        return parameters;
+    }
+
     private void add(String pair) {
         int equals = pair.indexOf('=');
         String name = RequestTarget.decode(equals < 0 ? pair : pair.substring(0, equals), "query", true);

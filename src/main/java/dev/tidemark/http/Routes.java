@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
@@ -45,6 +46,7 @@ final class Routes {
     private final Backend backend;
     private final AppendRoute append;
     private final ReadRoutes read;
+    private final DurableRoutes durable;
     private final WebFiles files = new WebFiles();
     private final Router router;
     /** The request that the router looks at now. */
@@ -55,10 +57,12 @@ final class Routes {
             Backend backend,
             FollowRoutes follow,
             ConsumerRoutes consumers,
+            DurableRoutes durable,
             Limits limits,
             HttpFigures figures,
             Clock clock) {
         this.backend = backend;
+ this.durable = durable;
         MemberRoutes members = new MemberRoutes(backend, limits);
         append = new AppendRoute(backend, limits, figures, clock);
         read = new ReadRoutes(backend, members, follow, limits);
@@ -226,6 +230,12 @@ final class Routes {
         } else if (method.equals(HttpMethod.POST) && exchange.target.isBelowStream("/events")) {
             exchange.route = APPEND;
             append.handle(exchange, exchange.permitted(Right.WRITE));
+        } else if (exchange.target.isDurable()) {
+            if (METHODS.contains(method)) {
+                durable.handle(exchange);
+            } else {
+                allow(exchange, METHODS);
+            }
         } else {
             current = exchange;
             router.handle(exchange.request);

@@ -16,6 +16,9 @@ public interface Ingest extends Writes {
     /** Checks, parses and appends a body, all or nothing. */
     Future<AppendResult> append(AppendRequest request);
 
+    /** The writes of the Durable Streams protocol to a stream of that name. */
+    DurableWrites durable(StreamName name);
+
     /**
      * Lists streams in the order of their names, at most {@code limit}.
      *

@@ -1,5 +1,6 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
@@ -44,6 +45,7 @@ public final class StreamIngest implements Ingest {
     private final BodyParser parser;
     private final Limits limits;
     private final BodyReading bodies;
+    private final DurableWrites durable;
 
     /**
      * @param archive for {@code ack=archived}. Completes, on the caller's context, when the watermark has reached a position. Fails if the
@@ -61,6 +63,12 @@ public final class StreamIngest implements Ingest {
         this.parser = new BodyParser(limits);
         this.limits = limits;
         this.bodies = new BodyReading(limits, workers);
+        this.durable = new DurableWrites(streams, writer, bodies, limits, loops);
+    }
+
+    @Override
+    public DurableWrites durable(StreamName name) {
+        return durable;
     }
 
     @Override
@@ -142,7 +150,8 @@ public final class StreamIngest implements Ingest {
                 request.connection(),
                 request.archived(),
                 cloudEvent == null ? hint(request, format, body, data) : null,
-                request.life().lifetimes());
+                request.life().lifetimes(),
+ WriterOrder.ANY);
     }
 
     private static @Nullable String hint(AppendRequest request, BodyFormat format, byte[] body, List<NewEvent> events) {

@@ -1,5 +1,7 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
@@ -82,12 +84,18 @@ final class StreamWriter {
             String connection,
             boolean archived,
             @Nullable String hint,
-            Map<Setting, ?> lifetimes) {}
+            Map<Setting, ?> lifetimes,
+            WriterOrder order) {}
 
     /** Stores the events of a request. Only now is the stream looked up or created, when the whole request is known to be good. */
     Future<AppendResult> append(Request request, BodyMemory.Share share) {
         // Only its head creates a spread stream.
         return append(request, weight(request.events(), share), request.member() == AppendRequest.WHOLE);
+    }
+
+    /** Stores the events in this very stream, and in no later one of its name. */
+    Future<AppendResult> append(LiveStream stream, Request request, BodyMemory.Share share) {
+        return store(stream, request, weight(request.events(), share), 0);
     }
 
     /** Stores events, and gives their ids. */
@@ -101,7 +109,8 @@ final class StreamWriter {
                 ready.connection(),
                 false,
                 null,
-                Map.of());
+                Map.of(),
+                WriterOrder.ANY);
         return append(request, weight(ready.events(), null), ready.creates())
                 .map(result -> result.ids().stream().map(EventId::position).toList());
     }
@@ -117,7 +126,8 @@ final class StreamWriter {
                 part.connection(),
                 false,
                 null,
-                part.lifetimes());
+                part.lifetimes(),
+ WriterOrder.ANY);
         return append(request, weight(part.events(), null), part.member() == AppendRequest.WHOLE);
     }
 
@@ -151,6 +161,7 @@ final class StreamWriter {
         }
         checkMember(stream, request);
         List<NewEvent> events = request.events();
+        checkTypes(stream, events);
         int stripe = stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
         Future<Void> prepared = streams.prepare(stream, events);
         Future<Appends.Appended> stored = prepared == null
@@ -200,8 +211,8 @@ final class StreamWriter {
             LiveStream stream, int stripe, Request request, @Nullable ProducerRequest once, int weight) {
         List<NewEvent> events = request.events();
         Future<Appends.Appended> stored = weight <= BatchTurns.SMALL
-                ? appends.append(stream, stripe, events, once, request.expectedEnd())
-                : storing.take(weight, () -> appends.append(stream, stripe, events, once, request.expectedEnd()));
+                ? appends.append(stream, stripe, events, once, request.expectedEnd(), request.order())
+                : storing.take(weight, () -> appends.append(stream, stripe, events, once, request.expectedEnd(), request.order()));
         boolean onlyFinishes = Finish.is(events.get(0).type()) && events.get(0).importId() == null;
         return onlyFinishes ? stored.recover(failure -> finishedBefore(stream, failure)) : stored;
     }
@@ -212,6 +223,21 @@ final class StreamWriter {
         return finish != null && failure instanceof Problem problem && problem.kind() == Problem.Kind.FINISHED
                 ? Future.succeededFuture(new Appends.Appended(List.of(finish.id()), 1, finish.id(), finish.id(), true))
                 : Future.failedFuture(failure);
+    }
+
+    /** A stream of JSON is read as one array, in which other events have no place. */
+    private static void checkTypes(LiveStream stream, List<NewEvent> events) {
+        if (!ContentType.JSON.equals(stream.settings().contentType())) {
+            return;
+        }
+        for (NewEvent event : events) {
+            if (!ContentType.isJson(event.type())) {
+                throw BodyReading.storedNothing(new Problem(
+                        Problem.Kind.UNSUPPORTED_TYPE,
+                        "stream '" + stream.name() + "' has the content_type " + ContentType.JSON + ", and takes no event of "
+                                + Problem.quote(event.type())));
+            }
+        }
     }
 
     /** Makes sure that the events are meant for this member, or for a whole stream. Only one member remembers a producer. */

@@ -329,7 +329,7 @@ public final class IdleStreams {
         long lifeFromMs =
                 Math.max(stored.record().lifeFromMs(), Math.max(stored.last().ms(), lostMs));
         long dueMs = Math.min(
-                Lifetimes.after(lifeFromMs, lifetimeMs),
+                Math.min(settings.expireAtMs(), Lifetimes.after(lifeFromMs, lifetimeMs)),
                 Math.min(
                         Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()),
                         Lifetimes.after(

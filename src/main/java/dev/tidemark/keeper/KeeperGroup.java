@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
@@ -119,8 +120,9 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             int stripe,
             List<NewEvent> events,
             @Nullable ProducerRequest request,
-            @Nullable ExpectedEnd expectedEnd) {
-        return ((KeeperStream) stream).guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd));
+            @Nullable ExpectedEnd expectedEnd,
+ WriterOrder order) {
+        return ((KeeperStream) stream).guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
     }
 
     private Future<Appended> hand(
@@ -128,9 +130,10 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             int stripe,
             List<NewEvent> events,
             @Nullable ProducerRequest request,
-            @Nullable ExpectedEnd expectedEnd) {
+            @Nullable ExpectedEnd expectedEnd,
+ WriterOrder order) {
         Promise<Appended> promise = callers.promise();
-        PendingAppend append = new PendingAppend(events, request, expectedEnd, clock.monotonicNs(), promise);
+        PendingAppend append = new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise);
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).append(append));
         return promise.future();

@@ -192,6 +192,11 @@ public final class KeeperStream implements LiveStream {
         return entry.record().storedFormat() >= StoredFormat.LIFETIMES;
     }
 
+    @Override
+    public boolean isSequenced() {
+        return entry.record().eventsFormat() >= StoredFormat.DURABLE_STREAMS;
+    }
+
     /** Runs an append, so that the stream doesn't expire meanwhile. A stream without a lifetime may get one at any moment. */
     public <T> Future<T> guarded(CallerContext callers, Supplier<Future<T>> append) {
         touch();

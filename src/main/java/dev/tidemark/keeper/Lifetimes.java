@@ -34,6 +34,12 @@ public final class Lifetimes {
     /** A lifetime that is set again begins anew only if it has run for longer, so that not each append comes with a write of the record. */
     private static final long RENEWAL_MS = 1_000;
 
+    /** A read moves the time on record ahead by this at most, so that few reads write the record. */
+    private static final long READ_LEAD_MS = 3_600_000;
+
+    /** A creation that takes longer doesn't count for a lifetime that runs from the last use. */
+    private static final long CREATION_MS = 100;
+
     private final StreamDirectory streams;
     private final Sources sources;
     private final Clock clock;
@@ -64,7 +70,8 @@ public final class Lifetimes {
 
     private static long expiresMs(KeeperStream stream) {
         long lifetimeMs = stream.settings().expireAfterMs();
-        return lifetimeMs == Units.NONE ? Long.MAX_VALUE : after(lifeSinceMs(stream), lifetimeMs);
+        long fixedMs = stream.settings().expireAtMs();
+        return lifetimeMs == Units.NONE ? fixedMs : Math.min(fixedMs, after(lifeSinceMs(stream), lifetimeMs));
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
@@ -82,7 +89,7 @@ public final class Lifetimes {
      */
     public long nextMs(KeeperStream stream, long writableSinceMs) {
         long lifetimeMs = stream.settings().lifetimeMs();
-        if (stream.isDeleted() || stream.isIdle() || lifetimeMs == Units.NONE) {
+        if (stream.isDeleted() || stream.isIdle() || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
             return Long.MAX_VALUE;
         }
         long keyLookMs =
@@ -171,8 +178,8 @@ public final class Lifetimes {
     }
 
     private Future<?> begin(KeeperStream stream, long lifetimeMs) {
-        if (lifetimeMs != stream.settings().expireAfterMs()) {
-            return streams.update(stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs), null);
+        if (lifetimeMs != stream.settings().expireAfterMs() || stream.settings().expireAtMs() != Units.NONE) {
+            return streams.update(stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
                 ? renewLifetime(stream, clock.wallMs())
@@ -235,6 +242,26 @@ public final class Lifetimes {
         return stream.entry.record().lifeFromMs() >= clock.wallMs() + leadMs / 2
                 ? null
                 : renewLifetime(stream, clock.wallMs() + leadMs);
+    }
+
+    /** See {@link Streams#renew}. In the turn of the name, where an expiry is decided too. */
+    Future<Void> renew(KeeperStream stream) {
+        if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {
+            return Future.succeededFuture();
+        }
+        long leadMs = Math.min(READ_LEAD_MS, stream.settings().expireAfterMs() / 4);
+        return streams.changes.run(
+                stream.name(),
+                () -> lifeSinceMs(stream) >= clock.wallMs() || !clock.trouble().isEmpty()
+                        ? Future.succeededFuture()
+                        : renewLifetime(stream, clock.wallMs() + leadMs));
+    }
+
+    /** Lets a lifetime that runs from the last use begin at the end of a slow creation. In the turn of the name. */
+    Future<Void> created(KeeperStream stream) {
+        return stream.settings().expiresFromUse() && clock.wallMs() - stream.createdMs() > CREATION_MS
+                ? renewLifetime(stream, clock.wallMs() + CREATION_MS).otherwiseEmpty()
+                : Future.succeededFuture();
     }
 
     private Future<Void> renewLifetime(KeeperStream stream, long ms) {

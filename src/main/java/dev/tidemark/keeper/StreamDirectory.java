@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
@@ -296,6 +297,35 @@ public final class StreamDirectory implements Streams {
     @Override
     public @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
         return lifetimes.prepare((KeeperStream) stream, events);
+    }
+
+    @Override
+    public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
+        return use(name).compose(unexpired -> changes.run(name, () -> {
+            KeeperStream there = find(name);
+            if (there != null) {
+                return Future.succeededFuture(new Created(there, false));
+            }
+            if (!autoCreate && !byManager) {
+                throw new Problem(
+                        Problem.Kind.FORBIDDEN,
+                        "there is no stream '" + name + "', and streams.auto_create is off; creating it needs the right 'admin'");
+            }
+            return create(name, settings, null)
+                    .compose(made -> lifetimes.created((KeeperStream) made.stream()).map(made));
+        }));
+    }
+
+    @Override
+    public Future<Void> renew(LiveStream stream) {
+        return lifetimes.renew((KeeperStream) stream);
+    }
+
+    @Override
+    public Future<Void> beginSequence(LiveStream stream) {
+        return stream.isSequenced()
+                ? Future.succeededFuture()
+                : catalog.revise(((KeeperStream) stream).entry, record -> record.withEventsFormat(StoredFormat.DURABLE_STREAMS));
     }
 
     @Override

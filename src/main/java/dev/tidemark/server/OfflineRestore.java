@@ -75,16 +75,17 @@ public final class OfflineRestore {
     }
 
     /**
-     * Counts the restored streams that a server will delete at its start, because their {@code expire_after} is over. A stream that isn't
+     * Counts the restored streams that a server will delete at its start, because their {@code expire_at} or {@code expire_after} is over. A stream that isn't
      * finished doesn't count: it may have had appends since the backup, so its time begins anew. Blocks.
      */
     public static long expired(Path directory, long nowMs) throws IOException {
         return count(
                 directory,
-                stream -> stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
+                stream -> (stream.record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs)
+ || (stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
                         && lifetimeMs != Units.NONE
                         && stream.record.lifeFromMs() <= nowMs - lifetimeMs
-                        && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs);
+                        && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs));
     }
 
     /** Counts the restored streams that lie only in the shared queue. Blocks. */

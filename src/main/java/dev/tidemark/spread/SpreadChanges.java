@@ -238,6 +238,21 @@ public final class SpreadChanges implements Streams {
     }
 
     @Override
+    public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
+        return streams.createIfAbsent(name, settings, byManager);
+    }
+
+    @Override
+    public Future<Void> renew(LiveStream stream) {
+        return streams.renew(stream);
+    }
+
+    @Override
+    public Future<Void> beginSequence(LiveStream stream) {
+        return streams.beginSequence(stream);
+    }
+
+    @Override
     public Future<Created> adopt(StreamName name, Adoption adoption, Map<Setting, ?> changes) {
         return streams.adopt(name, adoption, changes);
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.stream;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
@@ -27,7 +28,13 @@ public interface Appends {
             int stripe,
             List<NewEvent> events,
             @Nullable ProducerRequest request,
-            @Nullable ExpectedEnd expectedEnd);
+            @Nullable ExpectedEnd expectedEnd,
+            WriterOrder order);
+
+    /** The same without demands on the order of the writer's requests. */
+    default Future<Appended> append(LiveStream stream, int stripe, List<NewEvent> events, @Nullable ProducerRequest request, @Nullable ExpectedEnd expectedEnd) {
+        return append(stream, stripe, events, request, expectedEnd, WriterOrder.ANY);
+    }
 
     /**
      * The answer to a stored request.

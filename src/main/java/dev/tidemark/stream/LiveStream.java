@@ -122,6 +122,11 @@ public interface LiveStream {
         return null;
     }
 
+    /** True if the newest event may have a {@link dev.tidemark.event.EventExtras#sequence}. */
+    default boolean isSequenced() {
+        return false;
+    }
+
     /** The answer to an append to an adopted stream. */
     default Problem readOnly() {
         Adoption from = adoption();

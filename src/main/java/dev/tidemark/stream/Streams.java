@@ -106,6 +106,25 @@ public interface Streams {
         return null;
     }
 
+    /**
+     * Creates a stream unless one has that name, and never changes one.
+     *
+     * @param byManager true to create the stream also without {@code streams.auto_create}
+     */
+    default Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
+        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be created here"));
+    }
+
+    /** Notes a read, if the stream's lifetime runs from its last use. */
+    default Future<Void> renew(LiveStream stream) {
+        return Future.succeededFuture();
+    }
+
+    /** Makes the stream {@link LiveStream#isSequenced}. Comes before an append with a sequence. */
+    default Future<Void> beginSequence(LiveStream stream) {
+        return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams have no sequence here"));
+    }
+
     /** Time until a stream expires unless an append comes; {@link Units#NONE} if it doesn't. Fails with not found if there is no such stream. */
     default Future<Long> expiresInMs(StreamName name) {
         return find(name) == null ? Future.failedFuture(Problem.noStream(name)) : Future.succeededFuture(Units.NONE);

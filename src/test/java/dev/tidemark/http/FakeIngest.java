@@ -1,5 +1,6 @@
 package dev.tidemark.http;
 
+import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -127,5 +128,10 @@ final class FakeIngest implements Ingest {
     @Override
     public Future<Boolean> expire(StreamName name, Expiry expiry) {
         throw new UnsupportedOperationException("routes set lifetimes as settings");
+    }
+
+    @Override
+    public DurableWrites durable(StreamName name) {
+        throw new UnsupportedOperationException("the Durable Streams routes are tested with a real shard");
     }
 }

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class FollowIT {
     private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(
             EdgeFixture.SMALL,
-            new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0),
+            new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0, 20_000),
             List.of(),
             List.of(),
             64 << 10));

@@ -1,5 +1,6 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
@@ -52,7 +53,7 @@ final class FakeKeeper implements Streams, Appends {
             int stripe,
             List<NewEvent> events,
             @Nullable ProducerRequest request,
-            @Nullable ExpectedEnd expectedEnd) {
+            @Nullable ExpectedEnd expectedEnd, WriterOrder order) {
         lastRequest = request;
         if (failure != null) {
             return Future.failedFuture(failure);

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.WriterOrder;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
@@ -370,7 +371,7 @@ public final class KeeperWorld implements SealedChunks {
     private Future<Appends.Appended> append(
             int stripe, List<NewEvent> events, @Nullable ProducerRequest request, @Nullable ExpectedEnd end) {
         Promise<Appends.Appended> promise = Promise.promise();
-        keeper.stripe(stream, stripe).append(new PendingAppend(events, request, end, clock.monotonicNs(), promise));
+        keeper.stripe(stream, stripe).append(new PendingAppend(events, request, end, WriterOrder.ANY, clock.monotonicNs(), promise));
         return promise.future();
     }
 

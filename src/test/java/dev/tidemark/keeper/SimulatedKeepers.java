@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
@@ -118,10 +119,10 @@ public final class SimulatedKeepers implements Keepers, Appends, SealedChunks {
 
     @Override
     public Future<Appended> append(
-            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd) {
+            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd, WriterOrder order) {
         Promise<Appended> promise = Promise.promise();
         keeper.stripe((KeeperStream) stream, stripe)
-                .append(new PendingAppend(events, request, expectedEnd, clock.monotonicNs(), promise));
+                .append(new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise));
         return promise.future();
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.retention;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
@@ -109,11 +110,11 @@ final class LifeProcess implements RecordStore, Appends {
     /** An append takes its time to the keeper's event loop. */
     @Override
     public Future<Appended> append(
-            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd) {
+            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd, WriterOrder order) {
         ExpectedEnd end = world.mutant == LifeSimulation.Mutant.FINISHES_WITHOUT_THE_EXPECTED_END ? null : expectedEnd;
         Supplier<Future<Appended>> append = () -> delay().compose(arrived -> stream.isDeleted()
                 ? Future.failedFuture(Problem.noStream(stream.name()))
-                : keepers.append(stream, stripe, events, request, end));
+                : keepers.append(stream, stripe, events, request, end, order));
         return world.mutant == LifeSimulation.Mutant.EXPIRES_BESIDE_AN_APPEND
                 ? append.get()
                 : ((KeeperStream) stream).guarded(Promise::promise, append);

@@ -398,6 +398,9 @@ public final class Excerpt {
         if (has(ExcerptCodec.REQUEST)) {
             at += RequestBytes.markBytes(bytes, at);
         }
+        if (has(ExcerptCodec.SEQUENCE)) {
+            at += 2 + shortAt(bytes, at);
+        }
         if (has(ExcerptCodec.VOIDED)) {
             at += 4 + 16 * intAt(bytes, at);
         }
@@ -419,7 +422,12 @@ public final class Excerpt {
             request = RequestBytes.mark(buffer(at));
             at += RequestBytes.markBytes(bytes, at);
         }
-        return new EventExtras(producer, request, voided(at));
+        String sequence = null;
+        if (has(ExcerptCodec.SEQUENCE)) {
+            sequence = new String(bytes, at + 2, shortAt(bytes, at), StandardCharsets.UTF_8);
+            at += 2 + shortAt(bytes, at);
+        }
+        return new EventExtras(producer, request, voided(at), sequence);
     }
 
     private List<OrdinalRange> voided(int start) {

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *  |         | [ENTRY]   |[TIME]| [TYPE]    |        [PRODUCER]         |  [VOIDED, i32]     | end     |
  *  +---------+-----------+------+-----------+---------------------------+--------------------+---------+
  *  With flag 64, REQUEST, a mark stands behind the producer's seq: {@link RequestBytes} draws it.
+ *  With flag 128, SEQUENCE, a text (u16, UTF-8) stands before the voided ordinals.
  *
  *  kind 2, missing ordinals. The key is the id of the event before it. Flag 1: lost (without it: void, never acknowledged).
  *  32        40       48                 64
@@ -98,8 +99,9 @@ public final class ExcerptCodec {
     static final int PRODUCER = 1 << 4;
     static final int VOIDED = 1 << 5;
     static final int REQUEST = 1 << 6;
+    static final int SEQUENCE = 1 << 7;
     /** Flags of parts that only few events have. */
-    static final int EXTRAS = PRODUCER | VOIDED | REQUEST;
+    static final int EXTRAS = PRODUCER | VOIDED | REQUEST | SEQUENCE;
 
     static final int LOST = 1;
     static final int GENERATION = 1;
@@ -168,7 +170,9 @@ public final class ExcerptCodec {
     private static int bytesMax(EventExtras extras) {
         Producer producer = extras.producer();
         RequestMark request = extras.request();
-        return (producer == null ? 0 : 18 + 3 * producer.id().length())
+        String sequence = extras.sequence();
+        return (sequence == null ? 0 : 2 + 3 * sequence.length())
+                + (producer == null ? 0 : 18 + 3 * producer.id().length())
                 + (request == null ? 0 : RequestBytes.bytes(request.ids()))
                 + 4
                 + 16 * extras.voided().size();
@@ -236,6 +240,11 @@ public final class ExcerptCodec {
         if (request != null) {
             flags |= REQUEST;
             RequestBytes.putMark(to, request.body(), request.ids());
+        }
+        String sequence = extras.sequence();
+        if (sequence != null) {
+            flags |= SEQUENCE;
+            putText(sequence.getBytes(StandardCharsets.UTF_8));
         }
         if (!extras.voided().isEmpty()) {
             flags |= VOIDED;

@@ -1,5 +1,9 @@
 package dev.tidemark.event.settings;
 
+import dev.tidemark.event.ContentType;
+import java.util.function.Function;
+import java.time.Instant;
+import dev.tidemark.event.time.TimeText;
 import dev.tidemark.event.id.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -7,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One setting of a stream: its name, the form of its value, what is allowed and the built-in default. The value of a choice is a
+ * One setting of a stream: its name, the form of its value, what is allowed and the built-in default. The value of a choice or a media type is a
  * {@link String}. The others are {@link Long}s: a count, milliseconds, bytes, or {@link Units#NONE}.
  */
 public enum Setting {
@@ -27,14 +31,19 @@ public enum Setting {
     ROLL("roll", "daily", "hourly"),
     SPREAD("spread", Form.COUNT, 1, 1, Setting.STRIPES_MAX, false),
     FINISH_AFTER_IDLE("finish_after_idle", Form.DURATION, Units.NONE, 1_000, Setting.CENTURY_MS, true),
-    EXPIRE_AFTER("expire_after", Form.DURATION, Units.NONE, 1_000, Setting.CENTURY_MS, true);
+    EXPIRE_AFTER("expire_after", Form.DURATION, Units.NONE, 1_000, Setting.CENTURY_MS, true),
+    EXPIRE_FROM("expire_from", "append", "use"),
+    EXPIRE_AT("expire_at", Form.TIME, Units.NONE, TimeText.FIRST_MS, TimeText.LAST_MS, true),
+    CONTENT_TYPE("content_type", Form.MEDIA_TYPE, Units.NONE, 0, 0, true);
 
-    /** Forms of a value. Another form, such as free text, needs a case in {@link #read} and {@link #format}. */
+    /** Forms of a value. Another form needs a case in {@link #read} and {@link #format}. */
     public enum Form {
         COUNT,
         DURATION,
         SIZE,
-        CHOICE
+        CHOICE,
+        TIME,
+        MEDIA_TYPE
     }
 
     /** Greatest number of stripes. A cursor among provisional events names a place in each stripe, and must fit a request line. */
@@ -100,7 +109,12 @@ public enum Setting {
 
     /** True if the setting can only be chosen when the stream is created. */
     public boolean fixedAtCreation() {
-        return this == STRIPES || this == ROLL || this == SPREAD;
+        return this == STRIPES || this == ROLL || this == SPREAD || this == CONTENT_TYPE;
+    }
+
+    /** True if the setting has no default in the configuration, and is shown only where it is set. */
+    public boolean isOptional() {
+        return this == EXPIRE_FROM || this == EXPIRE_AT || this == CONTENT_TYPE;
     }
 
     /** True for a time after which the server ends a stream without appends. No default can set one, so no change of the configuration deletes a stream. */
@@ -111,7 +125,7 @@ public enum Setting {
     /** The settings that {@code streams.defaults} can set. Only a spread stream has {@link #SPREAD}. */
     public static List<Setting> common() {
         return Stream.of(values())
-                .filter(setting -> setting != SPREAD && !setting.isLifetime())
+                .filter(setting -> setting != SPREAD && !setting.isLifetime() && !setting.isOptional())
                 .toList();
     }
 
@@ -143,7 +157,17 @@ public enum Setting {
             case DURATION -> inRange(text, Units.parseDurationMs(text));
             case SIZE -> inRange(text, Units.parseSizeBytes(text));
             case CHOICE -> parseChoice(text);
+            case TIME -> parsed(text, TimeText::parse);
+            case MEDIA_TYPE -> parsed(text, ContentType::normalize);
         };
+    }
+
+    private static Object parsed(String text, Function<String, Object> parser) {
+        try {
+            return parser.apply(text);
+        } catch (Problem wrong) {
+            throw new IllegalArgumentException(wrong.detail(), wrong);
+        }
     }
 
     private long inRange(String text, long value) {
@@ -180,7 +204,8 @@ public enum Setting {
             return "none";
         }
         return switch (form) {
-            case COUNT, CHOICE -> value;
+            case COUNT, CHOICE, MEDIA_TYPE -> value;
+ case TIME -> Instant.ofEpochMilli((Long) value).toString();
             case DURATION -> Units.formatDuration((Long) value);
             case SIZE -> Units.formatSize((Long) value);
         };

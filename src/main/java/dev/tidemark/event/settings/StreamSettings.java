@@ -1,5 +1,6 @@
 package dev.tidemark.event.settings;
 
+import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Problem;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -50,10 +51,27 @@ public record StreamSettings(Map<Setting, Object> values) {
                                         + " acceptance window: such a stream has no last event");
             }
         }
+        checkOptional(values);
         if (archiveMs < liveMs) {
             throw new IllegalArgumentException("archive_max_age is " + Setting.ARCHIVE_MAX_AGE.format(archiveMs)
                     + "; it can't be below live_max_age = " + Setting.LIVE_MAX_AGE.format(liveMs));
         }
+    }
+
+    private static void checkOptional(Map<Setting, ?> values) {
+        if (isSet(values, Setting.CONTENT_TYPE) && !allows(values, Setting.FINISH_AFTER_IDLE)) {
+            throw new IllegalArgumentException("content_type isn't possible with several stripes or members, or with an"
+                    + " acceptance window: such a stream has no last event");
+        }
+        for (Setting expiry : List.of(Setting.EXPIRE_AT, Setting.EXPIRE_FROM)) {
+            if (isSet(values, expiry) && number(values, Setting.SPREAD) > 1) {
+                throw new IllegalArgumentException(expiry.key() + " isn't possible in a spread stream");
+            }
+        }
+    }
+
+    private static boolean isSet(Map<Setting, ?> values, Setting setting) {
+        return !setting.defaultValue().equals(values.get(setting));
     }
 
     private static boolean allows(Map<Setting, ?> values, Setting lifetime) {
@@ -99,7 +117,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         fitting.put(Setting.ACCEPTANCE_WINDOW, windowMs);
         fitting.put(Setting.LIVE_MAX_AGE, liveMs);
         fitting.put(Setting.ARCHIVE_MAX_AGE, Math.max(archiveMaxAgeMs(), liveMs));
-        if (chosen.containsKey(Setting.FINISH_AFTER_IDLE)) {
+        if (chosen.containsKey(Setting.FINISH_AFTER_IDLE) || chosen.containsKey(Setting.CONTENT_TYPE)) {
             fitting.put(Setting.ACCEPTANCE_WINDOW, 0L);
         }
         fitting.putAll(chosen);
@@ -232,6 +250,21 @@ public record StreamSettings(Map<Setting, Object> values) {
         return number(Setting.EXPIRE_AFTER);
     }
 
+    /** True if reads of the Durable Streams protocol renew {@code expire_after}, as appends do. */
+    public boolean expiresFromUse() {
+        return isSet(values, Setting.EXPIRE_FROM) && expireAfterMs() != Units.NONE;
+    }
+
+    /** Unix milliseconds; {@link Units#NONE} if the stream doesn't end at a fixed time. */
+    public long expireAtMs() {
+        return number(Setting.EXPIRE_AT);
+    }
+
+    /** Null if the stream has none. */
+    public @Nullable String contentType() {
+        return value(Setting.CONTENT_TYPE) instanceof String type ? type : null;
+    }
+
     /** The shorter one of the two lifetimes; {@link Units#NONE} if the stream has none. */
     public long lifetimeMs() {
         return Math.min(finishAfterIdleMs(), expireAfterMs());
@@ -245,7 +278,8 @@ public record StreamSettings(Map<Setting, Object> values) {
     public Map<String, Object> written() {
         Map<String, Object> written = new LinkedHashMap<>();
         for (Setting setting : Setting.values()) {
-            if (spread() > 1 ? !setting.isLifetime() : setting != Setting.SPREAD) {
+            boolean applies = spread() > 1 ? !setting.isLifetime() : setting != Setting.SPREAD;
+            if (setting.isOptional() ? isSet(values, setting) : applies) {
                 written.put(setting.key(), setting.format(value(setting)));
             }
         }

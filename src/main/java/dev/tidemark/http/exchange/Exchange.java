@@ -222,11 +222,21 @@ public final class Exchange {
 
     /** Answers with content that is the same for everybody. Clients may keep a copy, as {@code caching} says. */
     public void document(int status, CharSequence contentType, CharSequence caching, byte[] content) {
+        document(status, contentType, caching, BufferInternal.buffer(Unpooled.wrappedBuffer(content)));
+    }
+
+    /** Answers with content of which clients may keep a copy, as {@code caching} says. */
+    public void document(int status, CharSequence contentType, CharSequence caching, Buffer content) {
         if (!answered()) {
             head(status, contentType);
             response.headers().set(HttpHeaders.CACHE_CONTROL, caching);
-            var unused = end(BufferInternal.buffer(Unpooled.wrappedBuffer(content)));
+            var unused = end(content);
         }
+    }
+
+    /** Answers that the client's copy is still good. */
+    public void unchanged(CharSequence caching) {
+        empty(304, caching);
     }
 
     /**
@@ -239,9 +249,13 @@ public final class Exchange {
 
     /** Sends an answer without content. */
     public void empty(int status) {
+        empty(status, NO_STORE);
+    }
+
+    private void empty(int status, CharSequence caching) {
         if (!answered()) {
             head(status, Accept.JSON.mediaType);
-            response.headers().remove(HttpHeaders.CONTENT_TYPE);
+            response.headers().remove(HttpHeaders.CONTENT_TYPE).set(HttpHeaders.CACHE_CONTROL, caching);
             closeIfMust();
             response.end();
         }

@@ -22,6 +22,7 @@ public record RequestTarget(
         String path, @Nullable String query, @Nullable String authority) {
     static final RequestTarget HOME = new RequestTarget("/", null, null);
     private static final String STREAMS = "/v1/streams/";
+    private static final String DURABLE = "/v1/stream/";
     private static final String GROUPS = "/groups";
     private static final Pattern ABSOLUTE = Pattern.compile("(?i)https?://([^/?]*)/?(.*)");
     private static final Pattern NOT_ASCII = Pattern.compile("\\P{ASCII}");
@@ -55,12 +56,20 @@ public record RequestTarget(
      * @throws Problem not found if the path doesn't name a stream; bad request if the name isn't legal
      */
     public StreamName stream() {
+        if (isDurable()) {
+            return StreamName.ofUser(decode(path.substring(DURABLE.length()), "stream", false));
+        }
         if (!path.startsWith(STREAMS)) {
             throw Problem.notFound("there is nothing at " + Problem.quote(path));
         }
         int end = path.indexOf('/', STREAMS.length());
         return StreamName.ofUser(
                 decode(path.substring(STREAMS.length(), end < 0 ? path.length() : end), "stream", false));
+    }
+
+    /** True for a path of the Durable Streams protocol, whose whole rest is the stream's name. */
+    public boolean isDurable() {
+        return path.startsWith(DURABLE);
     }
 
     /** True if the path is that of a stream, followed by {@code below}, which starts with a slash and has no other. */

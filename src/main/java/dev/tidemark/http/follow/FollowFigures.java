@@ -42,7 +42,7 @@ public final class FollowFigures {
         }
 
         /** The reason that a close code of {@code ProblemJson} stands for. */
-        static Closed of(short closeCode) {
+        public static Closed of(short closeCode) {
             return switch (closeCode) {
                 case 4000 -> UNAVAILABLE;
                 case 4001 -> TOO_SLOW;
@@ -61,7 +61,12 @@ public final class FollowFigures {
         }
     }
 
-    void closed(Closed reason) {
+    /** Counts events that a follower got. */
+    public void gave(int events) {
+        given.add(events);
+    }
+
+    public void closed(Closed reason) {
         counted(reason).increment();
     }
 

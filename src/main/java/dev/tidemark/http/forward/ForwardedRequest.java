@@ -1,5 +1,7 @@
 package dev.tidemark.http.forward;
 
+import dev.tidemark.http.durable.DurableHeaders;
+import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
@@ -86,7 +88,7 @@ final class ForwardedRequest {
         response = exchange.response;
         untilNs = nodes.clock.monotonicNs() + holdMs * 1_000_000;
         upgrades = upgrades(exchange);
-        follows = follows(exchange);
+        follows = follows(exchange) || DurableRoutes.isLiveRead(exchange);
     }
 
     private static boolean upgrades(Exchange exchange) {
@@ -198,7 +200,7 @@ final class ForwardedRequest {
             return;
         }
         releaseBody();
-        if (follows) {
+        if (follows(exchange)) {
             // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
             cut();
         } else {
@@ -247,6 +249,12 @@ final class ForwardedRequest {
             forwardLater();
             return;
         }
+        if (exchange.target.isDurable() && answer.statusCode() == 404 && answer.getHeader(ForwardedHeaders.OWNER) == null) {
+            refuse(Problem.unavailable(
+                    Problem.Stored.NO,
+                    "the node with shard " + way.shard() + " is too old for the Durable Streams protocol; nothing was stored"));
+            return;
+        }
         releaseBody();
         String length = answer.getHeader(HttpHeaders.CONTENT_LENGTH);
         boolean empty = exchange.isHead() || answer.statusCode() == 204;
@@ -274,6 +282,10 @@ final class ForwardedRequest {
 
     private void copyHead(HttpClientResponse answer) {
         ForwardedHeaders.copy(answer.headers(), response.headers());
+        if (exchange.target.isDurable() && answer.statusCode() == 201) {
+            // The owner doesn't know which host the client has called.
+            DurableHeaders.location(exchange);
+        }
         response.setStatusCode(answer.statusCode());
     }
 

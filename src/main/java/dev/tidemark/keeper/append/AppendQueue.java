@@ -108,9 +108,10 @@ public final class AppendQueue {
         return true;
     }
 
-    /** False while the stream's last event isn't certain, and the append depends on that. All do if that may be the finish. One that must be refused needn't wait. */
+    /** False while the stream's last event isn't certain, and the append depends on that. All do if that may be the finish, or bring a sequence. One that must be refused needn't wait. */
     public boolean mayGo(PendingAppend append) {
-        if (!inFlight.isEmpty() && inFlight.getLast().finishes) {
+        PendingAppend last = inFlight.peekLast();
+        if (last != null && (last.finishes || last.order.sequence() != null || append.order.sequence() != null)) {
             return false;
         }
         return append.expectedEnd == null

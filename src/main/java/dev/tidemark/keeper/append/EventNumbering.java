@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
@@ -49,6 +50,9 @@ public final class EventNumbering {
 
     private long packedStored;
 
+    /** The highest sequence that is stored; null if no writer has sent one. */
+    private @Nullable String sequence;
+
     /** @param memory tells where ids begin, and decides the places of events */
     public EventNumbering(StripeContext context, StripeMemory memory) {
         this.context = context;
@@ -71,7 +75,8 @@ public final class EventNumbering {
             context.reached(reservation.startMs());
         }
         nextOrdinal = opened.lastOrdinal + 1;
-        packed = opened.packed;
+        sequence = opened.sequence;
+ packed = opened.packed;
         packedStored = packed;
         if (!opened.lost.equals(Position.ZERO)) {
             // The loss takes an ordinal that no event will have.
@@ -118,13 +123,15 @@ public final class EventNumbering {
                 plain ? nowMs : Math.max(nowMs, memory.frontier().position().ms() + 1);
         List<OrdinalRange> carried = voided.takeUnwritten();
         List<Event> numbered = new ArrayList<>(append.events.size());
+        String highest = WriterOrder.higher(sequence, append.order.sequence());
         for (NewEvent event : append.events) {
             Position entry = event.importId() == null
                     ? mint.next(fromMs)
                     : mint.imported(event.importId().position());
             Position id = window == null ? entry : window.place(event, entry, stream.settings());
             boolean late = window != null && window.wasLate();
-            EventExtras extras = carried.isEmpty() ? null : new EventExtras(null, carried);
+            String told = numbered.size() == append.events.size() - 1 ? highest : null;
+            EventExtras extras = carried.isEmpty() && told == null ? null : new EventExtras(null, null, carried, told);
             carried = List.of();
             numbered.add(
                     new Event(id, entry, nextOrdinal++, event.time(), late, event.type(), extras, event.payload()));
@@ -144,6 +151,7 @@ public final class EventNumbering {
     /** Notes that the live log has an append. */
     public void stored(PendingAppend append) {
         packedStored = append.entries.packedAfter();
+ sequence = WriterOrder.higher(sequence, append.order.sequence());
     }
 
     /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */
@@ -172,6 +180,9 @@ public final class EventNumbering {
         Problem refusal = events.get(0).importId() == null ? null : importRefusal(events);
         if (refusal == null && append.expectedEnd != null) {
             refusal = endRefusal(append.expectedEnd);
+        }
+        if (refusal == null) {
+            refusal = append.order.refusalAfter(sequence);
         }
         AcceptanceWindow window = memory.window();
         if (refusal == null && window != null) {

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
@@ -31,6 +32,7 @@ public final class PendingAppend {
     /** The event that must be the last one before; null for no condition. */
     final @Nullable ExpectedEnd expectedEnd;
 
+    final WriterOrder order;
     /** True if the last event is the stream's finish. */
     public final boolean finishes;
 
@@ -69,13 +71,15 @@ public final class PendingAppend {
             List<NewEvent> events,
             @Nullable ProducerRequest request,
             @Nullable ExpectedEnd expectedEnd,
+            WriterOrder order,
             long sinceNs,
             Promise<Appends.Appended> promise) {
         this.events = events;
         this.finishes = Finish.ends(events);
         this.request = request;
         this.expectedEnd = expectedEnd;
-        this.sinceNs = sinceNs;
+        this.order = order;
+ this.sinceNs = sinceNs;
         this.promise = promise;
         long sum = 0;
         for (NewEvent event : events) {
@@ -132,7 +136,7 @@ public final class PendingAppend {
     private static void mark(List<Event> fresh, ProducerRequest of) {
         Event first = fresh.get(0);
         RequestIds ids = RequestIds.of(fresh.stream().map(Event::id).toList());
-        EventExtras extras = new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided());
+        EventExtras extras = new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided(), first.sequence());
         fresh.set(
                 0,
                 new Event(

@@ -63,6 +63,10 @@ public final class ProducerHistory {
             return newest().producer().epoch();
         }
 
+        StoredRequest oldest() {
+            return byNumber.get(0);
+        }
+
         StoredRequest newest() {
             return byNumber.get(byNumber.size() - 1);
         }

@@ -208,8 +208,8 @@ final class ProducerTable {
             return true;
         } else {
             StoredRequest first = known.find(producer.seq());
-            if (first == null) {
-                append.fail(Refusals.expired(producer, newest));
+            if (first == null || append.order.countsFromZero()) {
+                append.fail(Refusals.expired(producer, known.oldest().producer().seq(), newest));
             } else {
                 answerAgain(append, first);
             }
@@ -218,6 +218,10 @@ final class ProducerTable {
     }
 
     private boolean decideNew(PendingAppend append, long nowMs) {
+        if (append.order.countsFromZero() && request(append).producer().seq() > 0) {
+            append.fail(Refusals.gap(request(append).producer(), 0));
+            return false;
+        }
         boolean isKey = request(append).producer().isIdempotencyKey();
         String client = request(append).client();
         boolean hasPlace = isKey

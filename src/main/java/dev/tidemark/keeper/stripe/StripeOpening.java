@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -81,6 +82,9 @@ public final class StripeOpening {
     @Nullable
     Finish finish;
 
+    /** The highest sequence that the newest events tell; null if they have none. */
+    public @Nullable String sequence;
+
     private StripeOpening(
             StripeContext context, StripeAppender appender, ArchivedState.Archived archived, Breakdown before) {
         this.context = context;
@@ -121,12 +125,13 @@ public final class StripeOpening {
                 });
     }
 
-    /** Redis may have lost or trimmed the finish. */
+    /** Redis may have lost or trimmed the finish, or the event with the sequence. */
     private Future<Void> findArchivedFinish() {
         return !context.stream.hasLife() || archived.watermark().equals(Position.ZERO)
                 ? Future.succeededFuture()
                 : context.loop.archive.newest(context.stream).map(newestArchived -> {
                     finish = Finish.of(newestArchived);
+ sequence = newestArchived == null ? null : newestArchived.sequence();
                     return null;
                 });
     }
@@ -376,6 +381,7 @@ public final class StripeOpening {
     /** Adds the other missing events: those after the end, and a loss in the archive that no reader knows of yet. */
     private void noteMissing() {
         finish = finish == null ? Finish.of(last) : finish;
+        sequence = WriterOrder.higher(sequence, last == null ? null : last.sequence());
         lost = finish == null ? lost : Position.ZERO;
         if (!missingThrough.equals(Position.ZERO)) {
             LOG.warn(

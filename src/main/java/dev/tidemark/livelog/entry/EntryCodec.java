@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *   body       hash of the request's body, 32 hex digits                            first event of a request with pid or key
  *   ids        ids of the request's events ({@link RequestIds})                     with body, unless it is just this event's id
  *   void       ordinals that refused appends used up before it: 5-8,11-11           if there are any
+ *   sseq       {@link EventExtras#sequence}, UTF-8                                  if there is one
  *   p          {@link NewEntries#packedBefore}, decimal                             unless 0
  * </pre>
  *
@@ -64,13 +65,14 @@ public final class EntryCodec {
     static final int BODY = 10;
     static final int IDS = 11;
     static final int VOID = 12;
-    static final int PACKED = 13;
-    static final int BLOCK = 14;
-    static final int COUNT = 15;
+    static final int SEQUENCE = 13;
+    static final int PACKED = 14;
+    static final int BLOCK = 15;
+    static final int COUNT = 16;
 
     /** Names of the fields, by the numbers above. */
     static final List<byte[]> NAMES = Stream.of(
-                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void", "p",
+                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void", "sseq", "p",
                     "block", "c")
             .map(EntryCodec::ascii)
             .toList();
@@ -102,6 +104,7 @@ public final class EntryCodec {
                 | (event.late() ? bit(LATE) : 0)
                 | (event.id().equals(event.entry()) ? 0 : bit(ID))
                 | (event.voided().isEmpty() ? 0 : bit(VOID))
+ | (event.sequence() == null ? 0 : bit(SEQUENCE))
                 | (extras == null ? 0 : shape(event.id(), extras.producer(), extras.request()));
     }
 
@@ -160,6 +163,7 @@ public final class EntryCodec {
             case ID ->
                 EventId.fits(event.id()) ? ascii(EventId.of(event.id()).toString()) : Digits.ofEntryId(event.id());
             case VOID -> voidText(event.voided());
+ case SEQUENCE -> Objects.requireNonNull(event.sequence()).getBytes(StandardCharsets.UTF_8);
             default -> value(Objects.requireNonNull(event.extras()), field);
         };
     }

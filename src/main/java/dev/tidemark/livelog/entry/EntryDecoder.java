@@ -299,7 +299,7 @@ public final class EntryDecoder {
                 has(EntryCodec.PRODUCER_ID) || has(EntryCodec.PRODUCER_EPOCH) || has(EntryCodec.PRODUCER_SEQ);
         boolean keyed = has(EntryCodec.KEY);
         boolean marked = has(EntryCodec.BODY) || has(EntryCodec.IDS);
-        if (!numbered && !keyed && !marked && !has(EntryCodec.VOID)) {
+        if (!numbered && !keyed && !marked && !has(EntryCodec.VOID) && !has(EntryCodec.SEQUENCE)) {
             return null;
         }
         check(!(numbered && keyed) && (!marked || numbered || keyed));
@@ -311,7 +311,7 @@ public final class EntryDecoder {
                     utf8(EntryCodec.PRODUCER_ID), number(EntryCodec.PRODUCER_EPOCH), number(EntryCodec.PRODUCER_SEQ));
             check(producer.epoch() >= 0 && producer.seq() >= 0);
         }
-        return new EventExtras(producer, marked ? request(id) : null, has(EntryCodec.VOID) ? voided() : List.of());
+        return new EventExtras(producer, marked ? request(id) : null, has(EntryCodec.VOID) ? voided() : List.of(), has(EntryCodec.SEQUENCE) ? utf8(EntryCodec.SEQUENCE) : null);
     }
 
     private String utf8(int field) {

@@ -91,7 +91,8 @@ public final class EdgeSettings {
                         pingMs,
                         pingMs,
                         timeouts.closeMs(),
-                        configuration.isNode() ? NODE_PART_MS : timeouts.partMs()));
+                        configuration.isNode() ? NODE_PART_MS : timeouts.partMs(),
+ configuration.get(ConfigurationKey.HTTP_LONG_POLL)));
     }
 
     /** Options of the port for Redis clients; null if there is none. */

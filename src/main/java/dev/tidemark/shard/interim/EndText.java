@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
- *   bytes:    S | W | missing | finish? | earliest | events | bytes | removed gaps | stripes            (as {@link Fields})
+ *   bytes:    S | W | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link Fields})
  *   stripe:   its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
  * </pre>
  *
@@ -58,6 +58,9 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         to.number(end.stripes().size());
         for (int i = 0; i < end.stripes().size(); i++) {
             write(to, end.count().of(i), end.stripes().get(i));
+        }
+        if (end.sequence() != null) {
+            to.text(end.sequence());
         }
         return epoch + " " + number + (isIdle ? " i " : " a ")
                 + Base64.getEncoder().encodeToString(to.end()) + " " + RecordText.description(record);
@@ -144,7 +147,8 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 .boxed()
                 .filter(stripe -> !counts.get(stripe).equals(StripeCount.NONE))
                 .collect(Collectors.toMap(stripe -> stripe, counts::get));
-        return new StreamEnd(stripes, finish, new ArchiveCount(watermark, used, missing), figures);
+        String sequence = from.hasRemaining() ? Fields.text(from) : null;
+ return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), figures);
     }
 
     private static StreamEnd.Stripe stripe(ByteBuffer from, Position watermark) {

@@ -1,5 +1,7 @@
 package dev.tidemark.shard.interim;
 
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.EventExtras;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.FormatGate;
@@ -113,13 +115,19 @@ public final class Interim implements ArchivedState, RecordStore {
                 : Future.succeededFuture(requests);
     }
 
-    /** Only a finish is known, and keepers look for nothing else. */
+    private static Event withSequence(StreamEnd end) {
+        Position id = end.count().watermark();
+        EventExtras extras = new EventExtras(null, null, List.of(), end.sequence());
+        return new Event(id, id, 0, Event.NO_TIME, false, ContentType.OCTET_STREAM, extras, new byte[0]);
+    }
+
+    /** Only a finish or a sequence is known, and keepers look for nothing else. */
     @Override
     public Future<@Nullable Event> newest(LiveStream stream) {
         StreamEnd end = end(stream, table.of(stream.id()));
         Finish finish = end.finish();
         if (finish == null) {
-            return Future.succeededFuture();
+            return Future.<@Nullable Event>succeededFuture(end.sequence() == null ? null : withSequence(end));
         }
         byte[] payload = Finish.payload(finish.reason());
         ChunkBuilder one = new ChunkBuilder(stream.id().generation(), 0);

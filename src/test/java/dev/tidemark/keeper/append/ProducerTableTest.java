@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.event.WriterOrder;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -70,7 +71,7 @@ class ProducerTableTest {
         Promise<Appends.Appended> promise = Promise.promise();
         NewEvent event = NewEvent.json(body.getBytes(StandardCharsets.UTF_8));
         ProducerRequest request = new ProducerRequest(producer, new BodyHash(7, body.hashCode()), "");
-        return new Try(new PendingAppend(List.of(event), request, null, 0, promise), promise.future());
+        return new Try(new PendingAppend(List.of(event), request, null, WriterOrder.ANY, 0, promise), promise.future());
     }
 
     private static Producer producer(long epoch, long seq) {
@@ -113,7 +114,7 @@ class ProducerTableTest {
     @Test
     void anAppendOfNobodyIsAlwaysSent() {
         PendingAppend append =
-                new PendingAppend(List.of(NewEvent.json(new byte[] {'1'})), null, null, 0, Promise.promise());
+                new PendingAppend(List.of(NewEvent.json(new byte[] {'1'})), null, null, WriterOrder.ANY, 0, Promise.promise());
         assertTrue(table.admit(append, nowMs));
         table.stored(append);
         table.notStored(append);

@@ -1,0 +1,225 @@
+package dev.tidemark.http.durable;
+
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.backend.Backend;
+import java.util.function.Consumer;
+import dev.tidemark.ingest.DurableRequest;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.http.exchange.Exchange;
+import io.vertx.core.Future;
+import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.ingest.Ingest;
+import dev.tidemark.event.Limits;
+import java.util.List;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.http.Parameters;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.read.Reads;
+import dev.tidemark.http.exchange.RequestHeader;
+import dev.tidemark.access.Right;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.stream.Streams;
+import java.util.function.Supplier;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpHeaders;
+
+/** The requests of the protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
+public final class DurableRoutes {
+    /** Caching of data: each use is checked with the server, because a stream may be deleted, or a token revoked. */
+    static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
+
+    private static final List<String> PARAMETERS = List.of("offset", "live", "cursor", "on_gap");
+    private static final List<String> FORK_HEADERS = List.of("Stream-Forked-From", "Stream-Fork-Offset", "Stream-Fork-Sub-Offset");
+    private static final String SUBSCRIPTIONS = "__ds/";
+    private static final String SSE = "sse";
+    private static final String NOW = "now";
+
+    private final Ingest ingest;
+    private final Reads reads;
+    private final LiveReads live;
+    private final Limits limits;
+    private final HttpFigures figures;
+
+    public DurableRoutes(Backend backend, LiveReads live, Limits limits, HttpFigures figures) {
+        ingest = backend.ingest();
+        reads = backend.reads();
+        this.live = live;
+        this.limits = limits;
+        this.figures = figures;
+    }
+
+    /** True for a long poll or an event stream of the protocol. */
+    public static boolean isLiveRead(Exchange exchange) {
+        String query = exchange.target.query();
+        return exchange.target.isDurable() && exchange.onlyReads() && query != null && ("&" + query).contains("&live=");
+    }
+
+    /** Handles {@code PUT}, {@code POST}, {@code DELETE}, {@code HEAD} and {@code GET}. */
+    public void handle(Exchange exchange) {
+        exchange.response.headers().set(DurableHeaders.RESOURCE_POLICY, "same-origin");
+        switch (exchange.request.method().name()) {
+            case "PUT" -> create(exchange, permitted(exchange, "durable_put", Right.WRITE));
+            case "POST" -> append(exchange, permitted(exchange, "durable_append", Right.WRITE));
+            case "DELETE" -> delete(exchange, permitted(exchange, "durable_delete", Right.MANAGE));
+            case "HEAD" -> head(exchange, permitted(exchange, "durable_head", Right.READ));
+            default -> read(exchange, permitted(exchange, "durable_read", Right.READ));
+        }
+    }
+
+    private static StreamName permitted(Exchange exchange, String route, Right needed) {
+        exchange.route = route;
+        StreamName name = exchange.permitted(needed);
+        if (name.value().startsWith(SUBSCRIPTIONS)) {
+            // The protocol's client repeats a 501 for ever.
+            throw Problem.badRequest("the protocol's subscriptions (" + SUBSCRIPTIONS + ") aren't supported; use a consumer group");
+        }
+        return name;
+    }
+
+    // ---- writes
+
+    private void withBody(Exchange exchange, StreamName name, Consumer<DurableRequest> then) {
+        String type = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
+        String encoding = RequestHeader.joined(exchange.request.headers(), HttpHeaders.CONTENT_ENCODING);
+        boolean closes = DurableHeaders.closes(exchange);
+        exchange.body.collect(
+                "limits.body_bytes",
+                limits.bodyBytesMax(),
+                (body, share) -> then.accept(new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
+    }
+
+    /** Runs a write, and gives the body's memory back before {@code then}, whatever the outcome is. */
+    private static <T> void write(Exchange exchange, Supplier<Future<T>> write, Consumer<T> then, Consumer<Throwable> otherwise) {
+        Future<T> written;
+        try {
+            written = write.get();
+        } catch (RuntimeException refused) {
+            written = Future.failedFuture(refused);
+        }
+        exchange.onResult(written, result -> {
+            exchange.body.release();
+            if (result.succeeded()) {
+                exchange.guard(() -> then.accept(result.result()));
+            } else {
+                exchange.guard(() -> otherwise.accept(allowing(exchange, result.cause())));
+            }
+        });
+    }
+
+    private static Throwable allowing(Exchange exchange, Throwable failure) {
+        if (failure instanceof Problem problem && problem.kind() == Problem.Kind.METHOD_NOT_ALLOWED) {
+            exchange.response.putHeader("allow", "GET, HEAD, DELETE, OPTIONS");
+        }
+        return failure;
+    }
+
+    private void create(Exchange exchange, StreamName name) {
+        for (String header : FORK_HEADERS) {
+            if (exchange.request.headers().contains(header)) {
+                throw Problem.badParameter(header, "forks (" + header + ") aren't supported; read the stream, and write a new one");
+            }
+        }
+        DurableWrites.Lifetime lifetime =
+                DurableHeaders.lifetime(exchange.onlyHeader(DurableHeaders.TTL), exchange.onlyHeader(DurableHeaders.EXPIRES_AT));
+        boolean byManager = exchange.caller().mayManage(name);
+        withBody(exchange, name, request -> write(
+                exchange,
+                () -> ingest.durable(name).create(request, lifetime, byManager),
+                there -> created(exchange, there, request),
+                exchange::refuse));
+    }
+
+    private void created(Exchange exchange, Streams.Created there, DurableRequest request) {
+        LiveStream stream = there.stream();
+        boolean isEmpty = there.created() && request.body().length() == 0;
+        Future<Tail> tail = isEmpty
+                ? Future.succeededFuture(new Tail(Offset.at(stream.id().generation(), Position.ZERO), request.closes()))
+                : Tail.of(stream, reads);
+        exchange.on(tail, end -> {
+            if (there.created()) {
+                DurableHeaders.location(exchange);
+            }
+            describe(exchange, there.created() ? 201 : 200, stream, end);
+        });
+    }
+
+    private void append(Exchange exchange, StreamName name) {
+        ProducerHeaders producer = new ProducerHeaders(
+                exchange.onlyHeader(RequestHeader.PRODUCER_ID),
+                exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH),
+                exchange.onlyHeader(RequestHeader.PRODUCER_SEQ),
+                null);
+        String sequence = DurableHeaders.sequence(exchange);
+        withBody(exchange, name, request -> {
+            long beganNs = exchange.nowNs();
+            Future<LiveStream> found = Future.succeededFuture().compose(now -> ingest.durable(name).find(name));
+            exchange.on(found.onFailure(failure -> exchange.later(exchange.body::release)), stream -> {
+                AppendResponse response = new AppendResponse(exchange, stream, reads, producer);
+                Consumer<AppendResult> stored = result -> {
+                    figures.liveAcks.add(exchange.nowNs() - beganNs);
+                    response.stored(result);
+                };
+                write(exchange, () -> ingest.durable(name).append(stream, request, producer, sequence), stored, response::failed);
+            });
+        });
+    }
+
+    private void delete(Exchange exchange, StreamName name) {
+        exchange.on(ingest.durable(name).find(name).compose(stream -> ingest.delete(name)), left -> exchange.empty(204));
+    }
+
+    // ---- reads
+
+    private void head(Exchange exchange, StreamName name) {
+        exchange.on(
+                ingest.durable(name).find(name),
+                stream -> exchange.on(Tail.of(stream, reads), tail -> describe(exchange, 200, stream, tail)));
+    }
+
+    private static void describe(Exchange exchange, int status, LiveStream stream, Tail tail) {
+        tail.write(exchange.response.headers());
+        DurableHeaders.write(DurableWrites.Lifetime.of(stream.settings()), exchange.response.headers());
+        exchange.answer(status, DurableWrites.typeOf(stream), Buffer.buffer(0));
+    }
+
+    private void read(Exchange exchange, StreamName name) {
+        Parameters parameters = Parameters.among(exchange.target.query(), PARAMETERS);
+        String offset = parameters.text("offset");
+        String mode = parameters.choice("live", "", "long-poll", SSE);
+        boolean passesGaps = parameters.choice("on_gap", "fail", "fail", "continue").equals("continue");
+        if (offset == null && !mode.isEmpty()) {
+            throw Problem.badParameter("offset", "a live read needs an offset; allowed are -1, now, and a Stream-Next-Offset");
+        }
+        Offset start = offset == null || offset.equals("-1") || offset.equals(NOW) ? null : Offset.parse(offset);
+        // A stream may be a web page, and browsers must run nothing in it.
+        exchange.response.headers().set("content-security-policy", "default-src 'none'; sandbox");
+        DurableWrites writes = ingest.durable(name);
+        Consumer<Reader> begin = reader -> begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes));
+        exchange.on(writes.find(name).compose(stream -> writes.renew(stream).map(stream)), stream -> {
+            if (!NOW.equals(offset)) {
+                begin.accept(new Reader(stream, start, passesGaps));
+                return;
+            }
+            exchange.on(Tail.of(stream, reads), tail -> {
+                Reader reader = new Reader(stream, tail.offset(), passesGaps);
+                if (mode.isEmpty()) {
+                    CatchUp.atTail(exchange, reader, tail);
+                } else {
+                    begin.accept(reader);
+                }
+            });
+        });
+    }
+
+    private void begin(String mode, LiveRead.Asked asked) {
+        if (mode.isEmpty()) {
+            CatchUp.read(asked.exchange(), reads, asked.reader(), CatchUp::respond);
+        } else if (mode.equals(SSE)) {
+            new EventStream(asked, live).start();
+        } else {
+            new LongPoll(asked, live).start();
+        }
+    }
+}

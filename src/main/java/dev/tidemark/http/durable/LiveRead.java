@@ -1,0 +1,148 @@
+package dev.tidemark.http.durable;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.http.exchange.Exchange;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.read.Reads;
+import dev.tidemark.access.Right;
+import dev.tidemark.read.Seam;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.read.View;
+import dev.tidemark.http.follow.FollowFigures.Closed;
+
+/**
+ * A read that waits for events with a subscription, for a limited time. Meanwhile it counts for the client's limit, needs the right to read,
+ * and renews the stream's lifetime. Used on the connection's event loop.
+ */
+abstract class LiveRead implements Subscriber {
+    final Exchange exchange;
+    final Reader reader;
+    final Reads reads;
+    final LiveReads all;
+
+    private final DurableWrites writes;
+    private final String client;
+    private final @Nullable String sentCursor;
+    private @Nullable Subscription subscription;
+    private long untilNs;
+    private Future<Void> renewal = Future.succeededFuture();
+
+    /** The parts of a request for a live read. */
+    record Asked(Exchange exchange, Reader reader, @Nullable String cursor, Reads reads, DurableWrites writes) {}
+
+    LiveRead(Asked asked, LiveReads all) {
+        exchange = asked.exchange;
+        reader = asked.reader;
+        reads = asked.reads;
+        writes = asked.writes;
+        sentCursor = asked.cursor;
+        client = exchange.client();
+        this.all = all;
+    }
+
+    /** Responds with what the reader has, because the wait is over. */
+    abstract void end();
+
+    /** The value of {@code Stream-Cursor} for a response that is made now. */
+    final String cacheCursor() {
+        return CacheCursor.after(sentCursor, all.clock.wallMs());
+    }
+
+    final void follow(long forMs) {
+        all.add(this, client);
+        untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
+        exchange.onAbandoned(() -> leave(Closed.CLIENT));
+        // A client that is killed looks like one that has only closed its sending side. Netty tells of that outside the context.
+        exchange.onInputEnd = () -> exchange.later(() -> endFor(Closed.CLIENT));
+        String after = Objects.requireNonNullElse(reader.after(), "earliest");
+        subscription = reads.subscribe(
+                reader.stream.name(), new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE), this);
+    }
+
+    /** Ends the subscription. False if it had ended before. */
+    @CanIgnoreReturnValue
+    final boolean leave(Closed reason) {
+        if (!all.remove(this, client)) {
+            return false;
+        }
+        all.figures.closed(reason);
+        exchange.onInputEnd = null;
+        if (subscription != null) {
+            subscription.close();
+        }
+        return true;
+    }
+
+    final void endFor(Closed reason) {
+        if (leave(reason)) {
+            exchange.guard(this::end);
+        }
+    }
+
+    final void sendAway() {
+        exchange.peer.closeSoon();
+        endFor(Closed.UNAVAILABLE);
+    }
+
+    /** An event stream that has begun just ends, and its client gets the problem with its next request. */
+    final void fail(Throwable failure) {
+        ProblemJson problem = ProblemJson.of(Reader.inProtocol(failure));
+        if (!leave(Closed.of(problem.closeCode()))) {
+            return;
+        }
+        if (exchange.isAnswering()) {
+            end();
+        } else {
+            exchange.refuse(problem);
+        }
+    }
+
+    final void drained() {
+        if (subscription != null) {
+            subscription.drained();
+        }
+    }
+
+    void tick(long nowNs) {
+        try {
+            exchange.caller().must(Right.READ, reader.stream.name());
+        } catch (Problem missing) {
+            fail(missing);
+            return;
+        }
+        if (exchange.answered()) {
+            leave(Closed.CLIENT);
+        } else if (nowNs - untilNs >= 0 || exchange.peer.intake.inputEnded) {
+            endFor(Closed.CLIENT);
+        } else if (renewal.isComplete()) {
+            renewal = writes.renew(reader.stream);
+        }
+    }
+
+    @Override
+    public final void hello(StreamId stream, Cursor cursor, Seam seam) {
+        if (!stream.equals(reader.stream.id())) {
+            fail(Problem.noStream(stream.name()));
+        }
+    }
+
+    @Override
+    public final void closed(Problem problem, Cursor cursor) {
+        fail(problem);
+    }
+
+    @Override
+    public final void sealed(Position through) {
+        // Order is final at once in every stream that the protocol serves.
+    }
+}

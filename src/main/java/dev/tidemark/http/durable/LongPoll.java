@@ -1,0 +1,70 @@
+package dev.tidemark.http.durable;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.id.Gap;
+import java.util.List;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.http.follow.FollowFigures.Closed;
+
+/** {@code live=long-poll}: a read that waits if it finds nothing. The subscription only ends the wait, and a second read makes the response. */
+final class LongPoll extends LiveRead {
+    LongPoll(Asked asked, LiveReads all) {
+        super(asked, all);
+    }
+
+    void start() {
+        CatchUp.read(exchange, reads, reader, read -> {
+            if (read.hasData() || reader.isClosed()) {
+                respond(read);
+            } else if (!exchange.answered()) {
+                follow(all.timeouts.longPollMs());
+            }
+        });
+    }
+
+    @Override
+    void end() {
+        CatchUp.read(exchange, reads, reader, this::respond);
+    }
+
+    private void respond(CatchUp read) {
+        if (!reader.isClosed()) {
+            exchange.response.headers().set(DurableHeaders.CURSOR, cacheCursor());
+        }
+        if (read.hasData()) {
+            read.respond();
+            all.figures.gave(read.events());
+        } else {
+            read.respondWithout();
+        }
+    }
+
+    @Override
+    public void events(List<Slice> events) {
+        endFor(Finish.atEnd(events) == null ? Closed.CLIENT : Closed.FINISHED);
+    }
+
+    @Override
+    public void gap(Gap gap, Position earliest) {
+        if (reader.stopsAt(gap)) {
+            endFor(Closed.EXPIRED);
+        }
+    }
+
+    @Override
+    public void caughtUp(Cursor cursor) {
+        // The wait goes on.
+    }
+
+    @Override
+    public void fellBehind(Cursor cursor) {
+        // Events follow.
+    }
+
+    @Override
+    public boolean writable() {
+        return true;
+    }
+}

@@ -1,0 +1,68 @@
+package dev.tidemark.http.durable;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+/**
+ * A reader's place in a stream: the cursor of the last event that it has.
+ *
+ * <pre>
+ *   CURSOR            sorts as the positions do
+ *   CURSOR_CURSOR     the same place, for a reader that was told of a gap up to the second cursor
+ * </pre>
+ *
+ * A gap may have events within, or no room between two ids. So the end of a gap can't serve as the place to go on from.
+ *
+ * @param told the end of the gap that the reader was told of; null if there is none ahead
+ */
+record Offset(Cursor cursor, @Nullable Position told) {
+    private static final char SEPARATOR = '_';
+
+    static Offset at(Generation generation, Position position) {
+        return new Offset(new Cursor(generation, position), null);
+    }
+
+    /** The place from which a reader passes a gap. */
+    static Offset passing(Generation generation, Position place, Gap gap) {
+        return new Offset(new Cursor(generation, Position.max(place, gap.from())), gap.to());
+    }
+
+    /** @throws Problem bad request, if the text is no offset */
+    static Offset parse(String text) {
+        int separator = text.indexOf(SEPARATOR);
+        Cursor cursor = Cursor.parseOrNull(separator < 0 ? text : text.substring(0, separator));
+        Cursor told = separator < 0 ? cursor : Cursor.parseOrNull(text.substring(separator + 1));
+        if (cursor == null || told == null || !cursor.floors().isEmpty() || !told.generation().equals(cursor.generation())) {
+            throw Problem.badParameter(
+                    "offset",
+                    "offset '" + Problem.quote(text) + "' is malformed; allowed are -1, now, and a Stream-Next-Offset of this stream");
+        }
+        return new Offset(cursor, separator < 0 ? null : told.position());
+    }
+
+    Position position() {
+        return cursor.position();
+    }
+
+    /** The place of the same reader after a later event. */
+    Offset movedTo(Position position) {
+        return new Offset(new Cursor(cursor.generation(), position), told != null && told.isAfter(position) ? told : null);
+    }
+
+    /** True if the reader was told of this gap. The texts are compared, because they round a position that no id can have. */
+    boolean passes(Gap gap) {
+        return told != null && text(gap.to()).compareTo(text(told)) <= 0;
+    }
+
+    private String text(Position position) {
+        return new Cursor(cursor.generation(), position).toString();
+    }
+
+    @Override
+    public String toString() {
+        return told == null ? cursor.toString() : cursor.toString() + SEPARATOR + text(told);
+    }
+}

@@ -1,0 +1,155 @@
+package dev.tidemark.http.durable;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.ContentType;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import java.util.List;
+import dev.tidemark.stream.LiveStream;
+import org.jspecify.annotations.Nullable;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.chunk.Slice;
+/**
+ * One reader's way through a stream. Turns events into the protocol's data, and stops where the protocol has no word for what comes: at a
+ * gap, or at an event that doesn't fit a JSON array. Used on the connection's event loop.
+ */
+final class Reader {
+    final LiveStream stream;
+    final String type;
+
+    private final boolean isJson;
+    private final boolean passesGaps;
+
+    private Offset offset;
+    private boolean fromEarliest;
+    private boolean closed;
+    private @Nullable Obstacle obstacle;
+
+    /** The reason why a reader can't go on, and the offset with which it can. */
+    record Obstacle(Problem problem, Offset resume) {
+        void refuse(Exchange exchange) {
+            exchange.response.headers().set(DurableHeaders.RESUME_OFFSET, resume.toString());
+            exchange.refuse(problem.with("resume_offset", resume.toString()));
+        }
+    }
+
+    /**
+     * @param start null for the earliest event
+     * @throws Problem generation changed, if the offset is one of another stream
+     */
+    Reader(LiveStream stream, @Nullable Offset start, boolean passesGaps) {
+        Generation generation = stream.id().generation();
+        if (start != null && !start.cursor().generation().equals(generation)) {
+            throw new Problem(
+                    Problem.Kind.GENERATION_CHANGED,
+                    "the offset is one of another stream, or of an earlier stream '" + stream.name() + "'; begin again at -1");
+        }
+        this.stream = stream;
+        this.passesGaps = passesGaps;
+        type = DurableWrites.typeOf(stream);
+        isJson = type.equals(ContentType.JSON);
+        fromEarliest = start == null;
+        offset = start == null ? Offset.at(generation, Position.ZERO) : start;
+    }
+
+    Offset offset() {
+        return offset;
+    }
+
+    /** The cursor after which a read goes on; null for the earliest event. */
+    @Nullable
+    String after() {
+        return fromEarliest ? null : offset.cursor().toString();
+    }
+
+    /** True if the reader has all that the stream will ever have. */
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Null while the reader can go on. */
+    @Nullable
+    Obstacle obstacle() {
+        return obstacle;
+    }
+
+    /** Notes that the reader has everything so far. It may have begun at or after the finish. */
+    void caughtUp() {
+        Finish finish = stream.finish();
+        closed |= finish != null && finish.isReached(offset.position());
+    }
+
+    /** Adds the data of a page, up to the first obstacle. */
+    void take(List<Slice> events, List<Gap> gaps, Data data) {
+        Gap first = gaps.stream().filter(this::stopsAt).findFirst().orElse(null);
+        take(first == null ? events : Slice.through(events, first.from()), data);
+        if (first != null) {
+            meet(first);
+        }
+    }
+
+    /** Adds the data of events, up to the first obstacle. */
+    void take(List<Slice> events, Data data) {
+        for (Slice slice : events) {
+            Chunk chunk = slice.chunk();
+            int i = slice.from();
+            for (; obstacle == null && i < slice.to() && isData(chunk, i); i++) {
+                data.add(chunk, i);
+            }
+            if (i > slice.from()) {
+                offset = offset.movedTo(chunk.position(i - 1));
+                fromEarliest = false;
+            }
+        }
+    }
+
+    private boolean isData(Chunk chunk, int i) {
+        String eventType = chunk.type(i);
+        if (Finish.is(eventType)) {
+            closed = true;
+            return false;
+        }
+        if (isJson && !ContentType.isJson(eventType)) {
+            Problem problem = new Problem(
+                    Problem.Kind.CONFLICT,
+                    "the next event of stream '" + stream.name() + "' is " + Problem.quote(eventType)
+                            + ", and a stream without a content_type is read as JSON; use /v1/streams, or skip it with "
+                            + DurableHeaders.RESUME_OFFSET);
+            obstacle = new Obstacle(problem, offset.movedTo(chunk.position(i)));
+            return false;
+        }
+        return true;
+    }
+
+    boolean stopsAt(Gap gap) {
+        return !passesGaps && !offset.passes(gap);
+    }
+
+    /** Notes that a gap comes next. */
+    void meet(Gap gap) {
+        if (obstacle == null && !closed && stopsAt(gap)) {
+            Problem problem = new Problem(
+                            Problem.Kind.EXPIRED,
+                            "events of stream '" + stream.name() + "' are missing after this offset (" + gap.reason().text()
+                                    + "); go on at " + DurableHeaders.RESUME_OFFSET + ", or read with on_gap=continue")
+                    .with("reason", gap.reason().text());
+            obstacle = new Obstacle(problem, Offset.passing(stream.id().generation(), offset.position(), gap));
+        }
+    }
+
+    /** Empty data in the stream's type. */
+    Data data() {
+        return new Data(isJson);
+    }
+
+    /** An offset that lies after the stream's end is a bad request in the protocol. */
+    static Throwable inProtocol(Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD
+                ? Problem.badParameter("offset", "the offset lies after the end of the stream")
+                : failure;
+    }
+}

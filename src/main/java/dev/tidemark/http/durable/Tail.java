@@ -1,0 +1,59 @@
+package dev.tidemark.http.durable;
+
+import dev.tidemark.event.Finish;
+import io.vertx.core.Future;
+import dev.tidemark.event.id.Generation;
+import java.util.List;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.MultiMap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.read.View;
+/**
+ * The end of a stream, as the protocol names it.
+ *
+ * @param offset the place after the last data. A finish isn't data, so it doesn't move the offset
+ */
+record Tail(Offset offset, boolean closed) {
+    private static final ReadRequest NEWEST_TWO = new ReadRequest(null, null, null, null, 2, true, View.SEALED, true);
+
+    /** Reads the end. Fails with unavailable if that can't be known now. */
+    static Future<Tail> of(LiveStream stream, Reads reads) {
+        return reads.scan(stream.name(), NEWEST_TWO).compose(scan -> find(stream, scan, false));
+    }
+
+    private static Future<Tail> find(LiveStream stream, Reads.Scan scan, boolean afterFinish) {
+        Generation generation = stream.id().generation();
+        return scan.next(1, 1).compose(page -> {
+            if (!page.cursor().generation().equals(generation)) {
+                throw Problem.noStream(stream.name());
+            }
+            if (!page.complete()) {
+                throw unreachable(stream);
+            }
+            List<Slice> events = page.events();
+            boolean isFinish = Finish.atEnd(events) != null;
+            boolean closed = afterFinish || isFinish;
+            if (!events.isEmpty() && !isFinish) {
+                return Future.succeededFuture(new Tail(Offset.at(generation, events.get(events.size() - 1).last()), closed));
+            }
+            return page.end()
+                    ? Future.succeededFuture(new Tail(Offset.at(generation, Position.ZERO), closed))
+                    : find(stream, scan, closed);
+        });
+    }
+
+    static Problem unreachable(LiveStream stream) {
+        return new Problem(Problem.Kind.UNAVAILABLE, "a part of stream '" + stream.name() + "' is unreachable; try again");
+    }
+
+    void write(MultiMap headers) {
+        headers.set(DurableHeaders.NEXT_OFFSET, offset.toString());
+        if (closed) {
+            headers.set(DurableHeaders.CLOSED, "true");
+        }
+    }
+}

@@ -1,0 +1,7 @@
+/** The Durable Streams protocol, as a second face on the same streams. */
+@NullMarked
+@CheckReturnValue
+package dev.tidemark.http.durable;
+
+import com.google.errorprone.annotations.CheckReturnValue;
+import org.jspecify.annotations.NullMarked;

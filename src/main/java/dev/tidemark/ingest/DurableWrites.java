@@ -1,0 +1,298 @@
+package dev.tidemark.ingest;
+
+import dev.tidemark.ingest.body.BodyFormat;
+import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.ContentType;
+import java.util.EnumMap;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.Finish;
+import io.vertx.core.Future;
+import dev.tidemark.ingest.body.Gunzip;
+import dev.tidemark.event.Limits;
+import java.util.List;
+import dev.tidemark.stream.LiveStream;
+import java.util.Map;
+import dev.tidemark.event.NewEvent;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.Producer;
+import dev.tidemark.event.ProducerRequest;
+import io.vertx.core.Promise;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.stream.Streams;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.event.WriterOrder;
+/**
+ * Creations and appends by the rules of the Durable Streams protocol, on the streams of a shard. Called on any Vert.x context; futures
+ * complete on that context and fail with a {@link Problem}.
+ */
+public final class DurableWrites {
+    private static final String CLOSED = "done";
+
+    /** Longest wait of a producer's request for its number 0, which a client sends at the same moment. */
+    private static final long FIRST_WAIT_MS = 5_000;
+
+    private static final long PAUSE_MS_MIN = 5;
+    private static final long PAUSE_MS_MAX = 100;
+
+    /** The protocol takes a repeated number for a repeat, whatever its body is. */
+    private static final BodyHash ANY_BODY = BodyHash.of();
+
+    private static final BodyFormat BYTES = new BodyFormat(BodyFormat.Form.RAW, ContentType.OCTET_STREAM);
+    private static final ExpectedEnd EMPTY = new ExpectedEnd(null, Position.ZERO);
+
+    private final Streams streams;
+    private final StreamWriter writer;
+    private final BodyReading reading;
+    private final DurableBody bodies;
+    private final EventLoop.Current loops;
+
+    /**
+     * The lifetime that a creation asks for. Each part is {@link Units#NONE} if it isn't wanted.
+     *
+     * @param unusedMs time without reads and appends after which the stream expires
+     * @param atMs Unix milliseconds
+     */
+    public record Lifetime(long unusedMs, long atMs) {
+        /** The lifetime of a stream, as the protocol sees it. It has no word for one that only appends renew, such as a rule's. */
+        public static Lifetime of(StreamSettings settings) {
+            return new Lifetime(settings.expiresFromUse() ? settings.expireAfterMs() : Units.NONE, settings.expireAtMs());
+        }
+    }
+
+    DurableWrites(Streams streams, StreamWriter writer, BodyReading reading, Limits limits, EventLoop.Current loops) {
+        this.streams = streams;
+        this.writer = writer;
+        this.reading = reading;
+        this.loops = loops;
+        bodies = new DurableBody(limits);
+    }
+
+    /** The type in which a stream is read and written. */
+    public static String typeOf(LiveStream stream) {
+        return Objects.requireNonNullElse(stream.settings().contentType(), ContentType.JSON);
+    }
+
+    /** The stream of that name. Fails if there is none, or if the protocol can't serve it. */
+    public Future<LiveStream> find(StreamName name) {
+        return streams.use(name).map(found -> {
+            if (found == null) {
+                throw Problem.noStream(name);
+            }
+            checkOrder(found);
+            return found;
+        });
+    }
+
+    private static void checkOrder(LiveStream stream) {
+        if (stream.membership() != null || !stream.settings().arrivesInOrder()) {
+            throw conflict(stream, "has several stripes or members, or an acceptance window, and so no last offset; use /v1/streams");
+        }
+    }
+
+    private static Problem conflict(LiveStream stream, String what) {
+        return BodyReading.storedNothing(new Problem(Problem.Kind.CONFLICT, "stream '" + stream.name() + "' " + what));
+    }
+
+    /** Notes a read. Fails only if the stream is gone: a full disk mustn't stop reads, and the next one tries again. */
+    public Future<Void> renew(LiveStream stream) {
+        return streams.renew(stream)
+                .recover(failure -> Problem.isNotFound(failure) ? Future.failedFuture(failure) : Future.succeededFuture());
+    }
+
+    // ---- creation
+
+    /**
+     * Creates a stream with its first events, or makes sure that the one of that name is as wanted. The creation and the append are two
+     * steps, so a repeated request completes an empty stream.
+     *
+     * @param byManager see {@link Streams#createIfAbsent}
+     */
+    public Future<Streams.Created> create(DurableRequest request, Lifetime lifetime, boolean byManager) {
+        String sent = request.contentType();
+        String type = sent == null || sent.isBlank() ? ContentType.OCTET_STREAM : ContentType.normalize(sent);
+        return events(request, type).compose(data -> streams.createIfAbsent(request.name(), settings(type, lifetime), byManager)
+                .compose(there -> {
+                    checkSame(there.stream(), type, lifetime);
+                    return begin(there, request, data).map(there);
+                }));
+    }
+
+    private static Map<Setting, Object> settings(String type, Lifetime lifetime) {
+        Map<Setting, Object> settings = new EnumMap<>(Setting.class);
+        settings.put(Setting.CONTENT_TYPE, type);
+        settings.put(Setting.STRIPES, 1L);
+        settings.put(Setting.ACCEPTANCE_WINDOW, 0L);
+        if (lifetime.unusedMs != Units.NONE || lifetime.atMs != Units.NONE) {
+            settings.put(Setting.EXPIRE_AFTER, lifetime.unusedMs);
+            settings.put(Setting.EXPIRE_AT, lifetime.atMs);
+            settings.put(Setting.EXPIRE_FROM, lifetime.unusedMs == Units.NONE ? "append" : "use");
+        }
+        return settings;
+    }
+
+    private static void checkSame(LiveStream stream, String type, Lifetime lifetime) {
+        checkOrder(stream);
+        checkWritable(stream);
+        if (!hasType(stream, type)) {
+            throw otherType(stream, type);
+        }
+        if (!Lifetime.of(stream.settings()).equals(lifetime)) {
+            throw conflict(stream, "exists with another Stream-TTL or Stream-Expires-At; HEAD shows them");
+        }
+    }
+
+    /** Gives an empty stream the request's events and its closure. Of any other stream, only the closure is compared. */
+    private Future<Void> begin(Streams.Created there, DurableRequest request, List<NewEvent> data) {
+        LiveStream stream = there.stream();
+        if (data.isEmpty() && !there.created()) {
+            return checkClosure(stream, request.closes());
+        }
+        if (data.isEmpty() && !request.closes()) {
+            return Future.succeededFuture();
+        }
+        return store(stream, request, data, null, EMPTY, WriterOrder.ANY)
+                .<Void>mapEmpty()
+                .recover(failure -> is(Problem.Kind.PRECONDITION_FAILED, failure) || is(Problem.Kind.FINISHED, failure)
+                        ? checkClosure(stream, request.closes())
+                        : Future.failedFuture(failure));
+    }
+
+    private static Future<Void> checkClosure(LiveStream stream, boolean closed) {
+        return stream.open().compose(opened -> (stream.finish() != null) == closed
+                ? Future.succeededFuture()
+                : Future.failedFuture(conflict(stream, closed ? "exists, and isn't closed; close it with POST" : "exists, and is closed")));
+    }
+
+    // ---- appends
+
+    /**
+     * Appends a body, all or nothing. A producer's repeat fails with {@link Problem.Kind#SEQ_EXPIRED}, and is stored for certain.
+     *
+     * @param sequence see {@link WriterOrder#sequence}
+     */
+    public Future<AppendResult> append(LiveStream stream, DurableRequest request, ProducerHeaders headers, @Nullable String sequence) {
+        checkWritable(stream);
+        Producer producer = headers.producer();
+        String type = request.contentType();
+        boolean hasBody = request.body().length() > 0;
+        if (hasBody && (type == null || type.isBlank())) {
+            throw Problem.badParameter("Content-Type", "header Content-Type is missing; the stream has " + typeOf(stream));
+        }
+        if (hasBody && type != null && !hasType(stream, type)) {
+            return stream.open().compose(opened -> Future.failedFuture(unlessClosed(stream, otherType(stream, type))));
+        }
+        return events(request, typeOf(stream)).compose(data -> {
+            if (data.isEmpty() && (hasBody || !request.closes())) {
+                throw BodyReading.storedNothing(new Problem(
+                        Problem.Kind.BAD_BODY, "the body has no data; only a close (Stream-Closed: true) may come without a body"));
+            }
+            Append append = new Append(stream, request, data, producer, new WriterOrder(producer != null, sequence));
+            return sequence == null ? append.send(0) : streams.beginSequence(stream).compose(begun -> append.send(0));
+        });
+    }
+
+    /** A checked append. It is sent again while its producer's number 0 may still come. */
+    private final class Append {
+        private final LiveStream stream;
+        private final DurableRequest request;
+        private final List<NewEvent> data;
+        private final @Nullable ProducerRequest once;
+        private final WriterOrder order;
+
+        Append(LiveStream stream, DurableRequest request, List<NewEvent> data, @Nullable Producer producer, WriterOrder order) {
+            this.stream = stream;
+            this.request = request;
+            this.data = data;
+            this.order = order;
+            once = producer == null ? null : new ProducerRequest(producer, ANY_BODY, request.connection());
+        }
+
+        Future<AppendResult> send(long waitedMs) {
+            return store(stream, request, data, once, null, order).compose(this::stored, failure -> failed(failure, waitedMs));
+        }
+
+        /** Anybody may close a closed stream, except a producer, whose number would then count as stored. */
+        private Future<AppendResult> stored(AppendResult result) {
+            return once != null && result.duplicate()
+                    ? Future.failedFuture(Objects.requireNonNull(stream.finish()).refusal(stream.id()))
+                    : Future.succeededFuture(result);
+        }
+
+        private Future<AppendResult> failed(Throwable failure, long waitedMs) {
+            if (!(failure instanceof Problem gap) || gap.kind() != Problem.Kind.SEQ_GAP) {
+                return Future.failedFuture(failure);
+            }
+            if (stream.finish() != null || !Long.valueOf(0).equals(gap.fields().get("expected_seq"))) {
+                return Future.failedFuture(unlessClosed(stream, gap));
+            }
+            if (waitedMs >= FIRST_WAIT_MS) {
+                // A client would retry a 409 for ever, and send all its requests as number 0 after a 403.
+                return Future.failedFuture(BodyReading.storedNothing(Problem.badParameter(
+                        ProducerHeaders.SEQ,
+                        gap.detail() + ". A producer is forgotten after a day without appends; begin a new epoch with 0")));
+            }
+            long pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, waitedMs));
+            Promise<Void> paused = Promise.promise();
+            var unused = loops.loop().schedule(pauseMs, paused::complete);
+            return paused.future().compose(over -> send(waitedMs + pauseMs));
+        }
+    }
+
+    private Future<AppendResult> store(
+            LiveStream stream,
+            DurableRequest request,
+            List<NewEvent> data,
+            @Nullable ProducerRequest once,
+            @Nullable ExpectedEnd end,
+            WriterOrder order) {
+        List<NewEvent> events = request.closes() ? new LifeOptions(CLOSED, Map.of()).around(data) : data;
+        return writer.append(
+                stream,
+                new StreamWriter.Request(
+                        stream.name(), AppendRequest.WHOLE, events, once, end, request.connection(), false, null, Map.of(), order),
+                request.share());
+    }
+
+    private Future<List<NewEvent>> events(DurableRequest request, String type) {
+        try {
+            boolean packed = request.body().length() > 0 && Gunzip.isPacked(request.contentEncoding());
+            byte[] small = BodyReading.smallBody(BYTES, packed, request.body());
+            return small == null
+                    ? reading.onWorker(body -> bodies.events(type, body), packed, request.body(), request.share())
+                    : Future.succeededFuture(bodies.events(type, small));
+        } catch (Problem refused) {
+            return Future.failedFuture(BodyReading.storedNothing(refused));
+        }
+    }
+
+    private static boolean hasType(LiveStream stream, String type) {
+        String own = typeOf(stream);
+        return own.equals(type) || ContentType.base(own).equals(ContentType.base(type));
+    }
+
+    private static Problem otherType(LiveStream stream, String type) {
+        return conflict(stream, "has the content type " + typeOf(stream) + ", not " + Problem.quote(type));
+    }
+
+    private static void checkWritable(LiveStream stream) {
+        if (stream.id().generation().isAdopted()) {
+            throw BodyReading.storedNothing(new Problem(Problem.Kind.METHOD_NOT_ALLOWED, stream.readOnly().detail()));
+        }
+    }
+
+    /** The protocol reports a closure before any other conflict. */
+    private static Problem unlessClosed(LiveStream stream, Problem conflict) {
+        Finish finish = stream.finish();
+        return finish == null ? conflict : BodyReading.storedNothing(finish.refusal(stream.id()));
+    }
+
+    private static boolean is(Problem.Kind kind, Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == kind;
+    }
+}
