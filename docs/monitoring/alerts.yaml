@@ -9,6 +9,7 @@ groups:
         annotations:
           summary: "{{ $value }} events of {{ $labels.instance }} aren't accounted for"
           description: "They are neither archived, live, void, nor announced as lost. /health/ready names the stream, and its /audit the stripe."
+          runbook: "docs/alerts.md#tidemarkeventsunaccountedfor"
 
       - alert: TidemarkRedisDown
         expr: tidemark_redis_up < 1
@@ -18,6 +19,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no connection to Redis"
           description: "Nothing can be appended. /health/ready says why."
+          runbook: "docs/alerts.md#tidemarkredisdown"
 
       - alert: TidemarkFoldLags
         expr: tidemark_fold_lag_seconds > 300
@@ -27,6 +29,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} hasn't archived events for {{ $value | humanizeDuration }}"
           description: "Nothing is lost, but Redis fills up. /health/ready says why folds fail."
+          runbook: "docs/alerts.md#tidemarkfoldlags"
 
       - alert: TidemarkDiskFullWithinADay
         expr: predict_linear(tidemark_disk_free_bytes[6h], 86400) < 0
@@ -36,6 +39,7 @@ groups:
         annotations:
           summary: "The archive's disk of {{ $labels.instance }} will be full within a day"
           description: "Appends are refused shortly before that. Make room, or set archive_max_age or archive_max_bytes for large streams."
+          runbook: "docs/alerts.md#tidemarkdiskfullwithinaday"
 
       - alert: TidemarkAppendsRefused
         expr: sum by (instance, reason) (rate(tidemark_append_refused_total[5m])) > 0
@@ -45,6 +49,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses appends: {{ $labels.reason }}"
           description: "Clients are told to try again later. /health/ready says what is missing."
+          runbook: "docs/alerts.md#tidemarkappendsrefused"
+
+      - alert: TidemarkClientMemoryShort
+        expr: rate(tidemark_client_memory_refusals_total[5m]) + rate(tidemark_client_memory_disconnects_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} turns readers away for lack of memory"
+          description: "The budget for clients is used up, so requests are refused and slow clients are disconnected."
+          runbook: "docs/alerts.md#tidemarkclientmemoryshort"
 
       - alert: TidemarkAdoptedEventsLost
         expr: increase(tidemark_adopted_lost_events_total[10m]) > 0
@@ -53,6 +68,7 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} entries of adopted streams went away before {{ $labels.instance }} had read them"
           description: "Producers trim too soon, or the server was away for longer than the margin. `tidemark streams show NAME` tells how much is missing."
+          runbook: "docs/alerts.md#tidemarkadoptedeventslost"
 
   # These figures are there only for streams with consumer groups.
   - name: tidemark-groups
@@ -65,6 +81,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers are away or too slow, or it works through history. `tidemark groups show` names them."
+          runbook: "docs/alerts.md#tidemarkgroupbehind"
 
       - alert: TidemarkGroupStuck
         expr: max by (stream, group) (tidemark_group_oldest_pending_seconds) > 600
@@ -74,6 +91,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has a pending event that is {{ $value | humanizeDuration }} old"
           description: "A handler hangs or keeps failing, or no worker runs. `tidemark groups show` names the consumers that have pending events."
+          runbook: "docs/alerts.md#tidemarkgroupstuck"
 
       - alert: TidemarkGroupDeadLetters
         expr: max by (stream, group) (tidemark_group_dead_events) > 0
@@ -82,6 +100,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has {{ $value }} dead letters"
           description: "The console shows them. Mend the cause, then run `tidemark groups retry`."
+          runbook: "docs/alerts.md#tidemarkgroupdeadletters"
 
       - alert: TidemarkGroupMissedEvents
         expr: sum by (stream, group) (increase(tidemark_group_missed_events_total[10m])) > 0
@@ -90,6 +109,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has missed events"
           description: "Retention removed them before the group was done with them, or they were lost."
+          runbook: "docs/alerts.md#tidemarkgroupmissedevents"
 
   # These figures are there only with tier.url, or in a cluster.
   - name: tidemark-tier-and-cluster
@@ -101,7 +121,18 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} can't write to object storage"
-          description: "The copy gets old, and Redis may fill up. In a cluster, no node can take over from another one. /health/ready says why."
+          description: "The copy gets old, and Redis may fill up. In a cluster, no node can start. /health/ready says why."
+          runbook: "docs/alerts.md#tidemarktierdown"
+
+      - alert: TidemarkTierLags
+        expr: max by (instance) (tidemark_tier_lag_seconds) > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Object storage is {{ $value | humanizeDuration }} behind {{ $labels.instance }}"
+          description: "Archived events wait for their upload much longer than tier.max_lag."
+          runbook: "docs/alerts.md#tidemarktierlags"
 
       - alert: TidemarkShardsAway
         expr: tidemark_cluster_shards_away > 0
@@ -111,3 +142,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds no node for {{ $value }} shards"
           description: "Requests for their streams get 503. The logs of the nodes say why the shards don't start."
+          runbook: "docs/alerts.md#tidemarkshardsaway"
+
+      - alert: TidemarkInterimOwner
+        expr: tidemark_cluster_shards_interim > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} serves {{ $value }} shards without their archives"
+          description: "Older events can't be read, nothing is trimmed, and Redis fills up."
+          runbook: "docs/alerts.md#tidemarkinterimowner"
+
+      - alert: TidemarkNodeDrained
+        expr: tidemark_cluster_drained > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has been drained for an hour"
+          description: "The other nodes have its shards."
+          runbook: "docs/alerts.md#tidemarknodedrained"

@@ -1333,6 +1333,78 @@ paths:
               schema: {$ref: '#/components/schemas/Health'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /health/settled:
+    get:
+      operationId: settled
+      tags: [server]
+      summary: Tell whether a rolling update may go on
+      description: Like `/health/ready`, but a new node of a cluster also fails until it has had its share of the shards.
+      responses:
+        '200':
+          description: The server is ready, and a node has had its share.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        '503':
+          description: A check fails.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Health'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/cluster:
+    get:
+      operationId: clusterStatus
+      tags: [server]
+      summary: Show the nodes and shards of the cluster
+      description: Needs the right `admin`. A single server responds with 404.
+      responses:
+        '200':
+          description: All that could be found out within some seconds.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClusterStatus'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/cluster/nodes/{node}/drain:
+    parameters:
+      - name: node
+        in: path
+        required: true
+        description: The node's name or id.
+        schema: {type: string, minLength: 1}
+    put:
+      operationId: drainNode
+      tags: [server]
+      summary: Move a node's shards to the others
+      description: Needs the right `admin`. The status shows the progress. Status 409 says why the shards couldn't move.
+      responses:
+        '204':
+          description: The drain has begun.
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: undoDrain
+      tags: [server]
+      summary: Let a node take shards again
+      responses:
+        '204':
+          description: The node isn't drained.
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /metrics:
     get:
       operationId: metrics
@@ -2009,6 +2081,9 @@ components:
         roll: {type: string, enum: [daily, hourly]}
         finish_after_idle: {type: string, description: Not in a spread stream.}
         expire_after: {type: string, description: Not in a spread stream.}
+        expire_from: {type: string, enum: [use], description: Only there if set.}
+        expire_at: {type: string, description: Only there if set.}
+        content_type: {type: string, description: Only there if set.}
         spread: {type: integer, format: int64, description: Only there in a spread stream.}
 
     SettingChanges:
@@ -2033,6 +2108,9 @@ components:
         spread: {type: [integer, string, 'null'], format: int64, description: Number of members in different shards of a cluster. Only at creation., examples: [1]}
         finish_after_idle: {type: [string, 'null'], description: The server finishes the stream after so long without an append., examples: [none, 5m]}
         expire_after: {type: [string, 'null'], description: The server deletes the stream after so long without an append., examples: [none, 24h]}
+        expire_from: {type: [string, 'null'], description: 'With `use`, reads at /v1/stream/ renew `expire_after` too.', examples: [append, use]}
+        expire_at: {type: [string, 'null'], description: The server deletes the stream at this time., examples: [none, '2999-01-31T12:00:00Z']}
+        content_type: {type: [string, 'null'], description: The type in which /v1/stream/ serves the stream. Only at creation., examples: [none, application/json]}
         adopt:
           description: Takes in a Redis stream that other programs write. The source may be left out if there is only one; the key if it is the name.
           type: object
@@ -2541,6 +2619,74 @@ components:
                 description: Unix milliseconds.
                 type: integer
                 format: int64
+    ClusterStatus:
+      type: object
+      required: [name, complete, settled, format, problems, nodes, shards]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        complete:
+          description: False if Redis, object storage or a node hasn't responded, or if a node is too old to report.
+          type: boolean
+        settled:
+          description: True if each shard has its owner and its archives, and none is to move.
+          type: boolean
+        format:
+          description: The format of the stored data. Null while object storage is unreachable.
+          type: [integer, 'null']
+        problems:
+          description: Sentences for people. The last one says why the shards aren't settled, unless an earlier one does.
+          type: array
+          items: {type: string}
+        nodes:
+          type: array
+          items: {$ref: '#/components/schemas/ClusterNode'}
+        shards:
+          type: array
+          items: {$ref: '#/components/schemas/ClusterShard'}
+    ClusterNode:
+      type: object
+      required: [name, id, url, version, reads_format, state, shards, may_stop, reason]
+      additionalProperties: false
+      properties:
+        name: {type: string}
+        id:
+          description: Another one after each start.
+          type: string
+        url:
+          description: Its address for clients.
+          type: [string, 'null']
+        version:
+          description: Null if the node doesn't respond, or is too old to report.
+          type: [string, 'null']
+        reads_format:
+          description: The newest format that it reads.
+          type: integer
+        state:
+          type: string
+          enum: [joining, serving, draining, drained, stopping, unfit, silent, dead]
+        shards:
+          type: array
+          items: {type: integer}
+        may_stop: {type: boolean}
+        reason:
+          description: Why the node may be stopped now, or why not.
+          type: string
+    ClusterShard:
+      type: object
+      description: Values that aren't known are null.
+      required: [shard, owner, interim, fold_lag_ms, tier_lag_ms]
+      additionalProperties: false
+      properties:
+        shard: {type: integer}
+        owner:
+          description: The name of the node that serves the shard.
+          type: [string, 'null']
+        interim:
+          description: True if the owner serves from Redis alone.
+          type: [boolean, 'null']
+        fold_lag_ms: {type: [integer, 'null'], format: int64}
+        tier_lag_ms: {type: [integer, 'null'], format: int64}
     HealthStatus:
       type: string
       enum: [ok, warning, failing]

@@ -1,7 +1,8 @@
 // The screen of the server: its checks, and the figures of now. Their history is for Grafana.
 
 import { html, nothing } from '../lit-html/lit-html.js';
-import { ask, Refused } from './api.js';
+import { ask, json, Refused } from './api.js';
+import { cluster } from './cluster.js';
 import { bytes, count, dateTime, duration } from './format.js';
 import { checkName, lastHealth } from './health.js';
 import { Poll } from './poll.js';
@@ -16,15 +17,19 @@ function parse(text) {
 
 export class ServerScreen {
   #metrics = null;
+  #cluster = null;
 
   constructor(draw) {
     this.poll = new Poll(2000, async () => (this.#metrics = parse(await (await ask('metrics')).text())), draw);
+    // Only an admin sees the checks, and only a node has that of the cluster.
+    this.clusterPoll = new Poll(2000, async () => (this.#cluster = lastHealth()?.checks?.cluster ? await json('v1/cluster') : null), draw);
   }
 
   go() {}
 
   close() {
     this.poll.close();
+    this.clusterPoll.close();
   }
 
   view() {
@@ -36,6 +41,7 @@ export class ServerScreen {
       ${failure && !forbidden ? html`<p class="trouble" role="alert">${failure.message}</p>` : nothing}
       ${forbidden ? html`<p class="quiet">Your token may not see the figures of the server.</p>` : nothing}
       ${this.#metrics && !forbidden ? this.#figures(this.#metrics) : nothing}
+      ${this.#cluster && !this.clusterPoll.failure ? cluster(this.#cluster) : nothing}
     `;
   }
 

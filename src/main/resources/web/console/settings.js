@@ -13,6 +13,9 @@ const MEANINGS = {
   archive_max_bytes: 'Archive: greatest size',
   finish_after_idle: 'Finished after no append for',
   expire_after: 'Deleted after no append for',
+  expire_from: 'That time runs from the last',
+  expire_at: 'Deleted at',
+  content_type: 'Type for the Durable Streams protocol',
   acceptance_window: 'Events may come late by',
   late: 'Events that come later still',
   future_tolerance: 'Events may be ahead by',
@@ -29,7 +32,7 @@ const MEANINGS = {
   ignore_idle: 'Nor groups idle for',
 };
 const CHOICES = { late: ['rescue', 'refuse'], roll: ['daily', 'hourly'], hold: ['true', 'false'], respect_groups: ['all', 'none'] };
-const FIXED = ['stripes', 'spread', 'roll'];
+const FIXED = ['stripes', 'spread', 'roll', 'content_type'];
 const OF_ADOPTION = ['hold', 'respect_groups', 'ignore_groups', 'ignore_idle'];
 
 /**

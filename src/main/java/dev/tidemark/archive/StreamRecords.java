@@ -73,10 +73,15 @@ public final class StreamRecords {
     public record Listing(
             List<StreamRecord> streams, List<StreamRecord> unfinished, List<StreamRecord> absent, List<BadRecord> bad) {
         public Listing {
-            streams = List.copyOf(streams);
+            streams = new ArrayList<>(streams);
             unfinished = List.copyOf(unfinished);
             absent = List.copyOf(absent);
             bad = List.copyOf(bad);
+        }
+
+        /** Drops the records of {@link #streams} once a shard runs. They would take more heap than its idle streams do. */
+        public void forgetStreams() {
+            streams.clear();
         }
 
         /** True if a folder of that name has a record that can't be understood. */

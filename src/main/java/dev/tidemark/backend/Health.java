@@ -14,6 +14,28 @@ public interface Health {
      */
     List<Check> checks();
 
+    /** The reason why a new node isn't settled yet; empty if it is, and for a single server. */
+    default String unsettled() {
+        return "";
+    }
+
+    /** The lags of a shard. Walks over all streams, so this is for workers. */
+    default Lags lags() {
+        return new Lags(false, 0, 0, "");
+    }
+
+    /** True for a shard that is served from Redis alone. */
+    default boolean isInterim() {
+        return false;
+    }
+
+    /**
+     * The distance of a shard's archives and its tier from its newest events.
+     *
+     * @param tierTrouble empty unless the tier is unreachable
+     */
+    record Lags(boolean isInterim, long foldMs, long tierMs, String tierTrouble) {}
+
     /** State of a check. */
     enum Status {
         OK,

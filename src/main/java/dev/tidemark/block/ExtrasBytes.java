@@ -48,7 +48,10 @@ final class ExtrasBytes {
         Producer producer = extras.producer();
         RequestMark request = extras.request();
         String sequence = extras.sequence();
- to.number(PRESENT | (producer == null ? 0 : PRODUCER) | (request == null ? 0 : REQUEST) | (sequence == null ? 0 : SEQUENCE));
+        to.number(PRESENT
+                | (producer == null ? 0 : PRODUCER)
+                | (request == null ? 0 : REQUEST)
+                | (sequence == null ? 0 : SEQUENCE));
         if (producer != null) {
             to.text(producer.id());
             to.number(producer.epoch());

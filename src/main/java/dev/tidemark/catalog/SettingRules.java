@@ -63,7 +63,9 @@ final class SettingRules {
         merged.remove(Setting.SPREAD, 1L);
         merged.remove(Setting.FINISH_AFTER_IDLE, Units.NONE);
         merged.remove(Setting.EXPIRE_AFTER, Units.NONE);
-        merged.entrySet().removeIf(chose -> chose.getKey().isOptional() && chose.getValue().equals(chose.getKey().defaultValue()));
+        merged.entrySet()
+                .removeIf(chose -> chose.getKey().isOptional()
+                        && chose.getValue().equals(chose.getKey().defaultValue()));
         return merged;
     }
 
@@ -100,7 +102,8 @@ final class SettingRules {
         for (Setting setting : chosen.keySet()) {
             if (stream.generation().isAdopted() && setting.isOptional()) {
                 throw Problem.badParameter(
-                        setting.key(), setting.key() + " isn't possible in an adopted stream: only other programs write it");
+                        setting.key(),
+                        setting.key() + " isn't possible in an adopted stream: only other programs write it");
             }
         }
         try {

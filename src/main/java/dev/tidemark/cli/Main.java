@@ -125,7 +125,6 @@ public final class Main {
         CommandLine line = command(command);
         for (String name : methods) {
             line.addSubcommand(
-                    name,
                     CommandLine.getCommandMethods(command.getClass(), name).get(0));
         }
         return line;

@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -45,7 +46,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Check archives: every event's checksum, order, and that nothing is missing.",
             "With --data: the files of a stopped server, or a copy of them. Nothing is written there, and no server can start meanwhile.",
-            "With --backup: a backup, or the copy that a server keeps in its tier.url.",
+            "With --backup: a backup, or the copy that a server or all shards of a cluster keep in tier.url.",
             "Otherwise: the running server at --url, including its live log."
         })
 final class VerifyCommand implements Callable<Integer> {
@@ -66,7 +67,10 @@ final class VerifyCommand implements Callable<Integer> {
             converter = PathOption.class)
     private @Nullable Path data;
 
-    @Option(names = "--backup", paramLabel = "DIR", description = "Directory of a backup, or the tier.url of a server.")
+    @Option(
+            names = "--backup",
+            paramLabel = "DIR",
+            description = "Directory of a backup, or the tier.url of a server or a cluster.")
     private @Nullable String backup;
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "STREAM", description = "Only this stream (default: all).")
@@ -78,7 +82,11 @@ final class VerifyCommand implements Callable<Integer> {
     /** True while a journal or the shared queue is being checked. */
     private boolean isHidden;
 
-    private boolean hasQueue;
+    /** Number of shared queues so far. Each shard has one. */
+    private long queues;
+
+    /** Names the shard that is being checked in a cluster's tier; else empty. */
+    private String inShard = "";
 
     private long damages;
     private long damagesOfStream;
@@ -163,22 +171,16 @@ final class VerifyCommand implements Callable<Integer> {
     private void backup(String where) {
         try {
             ObjectStore store = StoreUrl.store(where);
-            BackupCheck check = new BackupCheck(store);
-            if (stream == null) {
-                check.unrecorded().forEach(what -> finding(true, "damage", null, null, what));
+            List<ObjectStore> shards = ClusterTier.shards(where);
+            boolean found = false;
+            for (ObjectStore part : shards.isEmpty() ? List.of(store) : shards) {
+                inShard = shards.isEmpty() ? "" : " (shard " + shards.indexOf(part) + ")";
+                found |= backup(part);
             }
-            if (check.run(stream, this::checked) == 0 && !hasQueue && (stream != null || !check.isOfShard())) {
+            if (!found) {
                 throw CommandFailure.refused("there is no backup of "
                         + (stream == null ? "any stream" : "a stream '" + Problem.quote(stream) + "'") + " in "
-                        + where + check.hintAtShards());
-            }
-            if (stream != null && hasQueue) {
-                noteQueue();
-            } else if (stream != null && FormatMark.of(store) >= StoredFormat.PIECES) {
-                int unused = check.run(StreamName.SHARED_QUEUE.value(), this::checked);
-                if (hasQueue) {
-                    terminal.note("the stream may have newer events in the shared queue, which is checked as a whole");
-                }
+                        + where);
             }
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--backup: " + e.getMessage());
@@ -187,9 +189,34 @@ final class VerifyCommand implements Callable<Integer> {
         }
     }
 
+    /** Checks a backup, a server's tier or a shard's. Returns false if that lacks what was asked for. */
+    private boolean backup(ObjectStore store) throws IOException {
+        BackupCheck check = new BackupCheck(store);
+        checked = inShard.strip();
+        if (stream == null) {
+            check.unrecorded().forEach(what -> finding(true, "damage", null, null, what));
+        }
+        long before = queues;
+        if (check.run(stream, this::checked) == 0 && queues == before) {
+            return stream == null && (check.isOfShard() || !inShard.isEmpty());
+        }
+        if (stream != null && queues > before) {
+            noteQueue();
+        } else if (stream != null && FormatMark.of(store) >= StoredFormat.PIECES) {
+            int unused = check.run(StreamName.SHARED_QUEUE.value(), this::checked);
+            if (queues > before) {
+                terminal.note("the stream may have newer events in the shared queue, which is checked as a whole");
+            }
+        }
+        return true;
+    }
+
     private void checked(BackupCheck.Checked backedUp) {
         Generation generation = backedUp.stream().generation();
-        begin(backedUp.stream().name(), backedUp.member() < 0 ? "" : " (member " + backedUp.member() + ")");
+        begin(backedUp.stream().name(), backedUp.member() < 0 ? inShard : " (member " + backedUp.member() + ")");
+        if (!inShard.isEmpty() && backedUp.member() > 0) {
+            streams--; // its head counts for the stream
+        }
         backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
         end(
                 backedUp.segments(),
@@ -269,7 +296,7 @@ final class VerifyCommand implements Callable<Integer> {
     private void begin(StreamName name, String part) {
         checked = name + part;
         isHidden = name.isHidden();
-        hasQueue |= name.isShared();
+        queues += name.isShared() ? 1 : 0;
         damagesOfStream = 0;
         streams += isHidden ? 0 : 1;
     }
@@ -319,7 +346,7 @@ final class VerifyCommand implements Callable<Integer> {
     /** Prints the last line, which sums up all streams. Left out if there is exactly one. */
     private void endAll() {
         if (streams != 1) {
-            terminal.print(streams + (hasQueue ? " streams with folders, and the shared queue: " : " streams: ")
+            terminal.print(streams + (queues > 0 ? " streams with folders, and the shared queue: " : " streams: ")
                     + (damages == 0 ? "all good" : findings(damages)) + "\n");
         }
         terminal.flush();

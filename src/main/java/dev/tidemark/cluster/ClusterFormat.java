@@ -39,6 +39,15 @@ public final class ClusterFormat implements FormatMarks.Places {
         node = own;
     }
 
+    /** The format of the cluster's data. Blocks. */
+    int stored() throws IOException {
+        ObjectStore tier = StoreUrl.parse(tierUrl).open();
+        if (tier.list("cluster/").isEmpty()) {
+            throw new IOException("the tier is empty: perhaps its disk isn't mounted");
+        }
+        return FormatMark.of(tier);
+    }
+
     @Override
     public void mark(int format) throws IOException {
         ObjectStore tier = StoreUrl.parse(tierUrl).open();

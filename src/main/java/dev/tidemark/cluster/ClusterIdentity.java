@@ -31,8 +31,11 @@ public final class ClusterIdentity {
 
     private final Claim node;
 
-    /** True if the tier is the copy of a single server's, and still says so. */
+    /** True if the tier is the copy of a single server's or of a backup, and still says so. */
     private final boolean hasNote;
+
+    /** True if that note tells of a backup. Restored data is new, as in a single server. */
+    private final boolean isRestored;
 
     /** The cluster's id; empty if the node begins anew. */
     private final String id;
@@ -58,6 +61,7 @@ public final class ClusterIdentity {
         this.node = node;
         InitNote note = readAgainIfChanged();
         hasNote = note != null;
+        isRestored = note != null && note.isOfBackup();
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
                 .map(Claim::id)
@@ -126,7 +130,7 @@ public final class ClusterIdentity {
 
     /** True if no earlier release has written the cluster's data. */
     public boolean isNew() {
-        return beganNew || (claims.isEmpty() && !hasNote);
+        return beganNew || (claims.isEmpty() && (!hasNote || isRestored));
     }
 
     /** Stores the node's claim unless it is there, and returns the id for Redis. A new Redis ends the claims of the old one. */

@@ -68,6 +68,11 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
+            public boolean isInterim(int shard) {
+                return host.isInterim(shard);
+            }
+
+            @Override
             public boolean isFetching(int shard) {
                 return host.isFetching(shard);
             }

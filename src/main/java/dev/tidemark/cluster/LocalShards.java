@@ -16,6 +16,7 @@ import dev.tidemark.shard.TierWait;
 import dev.tidemark.spread.LocalMembers;
 import dev.tidemark.spread.MemberCalls;
 import dev.tidemark.spread.SpreadPorts;
+import dev.tidemark.tier.ClusterTier;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
@@ -138,7 +139,7 @@ public final class LocalShards implements ShardHost {
 
     /** The name of a shard's folder, in a node's directory and in the tier. */
     public static String folder(int shard) {
-        return "shard-" + shard;
+        return ClusterTier.folder(shard);
     }
 
     /** The memory that the shards share with the rest of the node. */
@@ -372,6 +373,11 @@ public final class LocalShards implements ShardHost {
     /** The server of a served shard. */
     public HostedShard server(int number) {
         return Objects.requireNonNull(shards.get(number)).server;
+    }
+
+    @Override
+    public boolean isInterim(int number) {
+        return server(number).shard().interim().isPresent();
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,9 @@ final class Members {
     private final String me;
     private final long deadAfterMs;
     private final SortedMap<String, Seen> nodes = new TreeMap<>();
+    /** The nodes that had a line in the last answer. */
+    private Set<String> listed = Set.of();
+
     private long watchedMs;
     private long newsMs;
     private boolean joined;
@@ -112,6 +116,22 @@ final class Members {
         });
         nodes.keySet().removeIf(node -> !lines.containsKey(node) && isDead(node));
         joined = true;
+        listed = lines.keySet();
+    }
+
+    /** Time since Redis last answered, if that is longer than a node may be silent; else 0. */
+    long unheardMs(long nowMs) {
+        return joined && nowMs - heardMs >= deadAfterMs ? nowMs - heardMs : 0;
+    }
+
+    /** The other nodes, without those that have left in order. */
+    List<ClusterView.Member> others() {
+        return nodes.entrySet().stream()
+                .filter(node -> !node.getKey().equals(me))
+                .filter(node ->
+                        listed.contains(node.getKey()) || node.getValue().line.accepting())
+                .map(node -> new ClusterView.Member(node.getKey(), node.getValue().line, isDead(node.getKey())))
+                .toList();
     }
 
     /** True once the nodes that were here before this one have told what they know, or are dead. */

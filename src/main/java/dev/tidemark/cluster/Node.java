@@ -10,12 +10,14 @@ import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,7 @@ public final class Node implements ShardMap {
     private final HostedShards hosted;
     private final ShardHost host;
     final Fitness fitness = new Fitness();
+    final Arrival arrival;
     /** Shards that this node is asking for. */
     private final Set<Integer> taking = new HashSet<>();
 
@@ -75,6 +78,7 @@ public final class Node implements ShardMap {
     private final Promise<Void> ended = Promise.promise();
     private long beats;
     private volatile boolean leaving;
+    private volatile boolean draining;
     private long leavingSinceMs;
     private NodeLine.@Nullable Offer offer;
 
@@ -100,6 +104,7 @@ public final class Node implements ShardMap {
         probes = new Probes(members, probe, loop, this::nowMs);
         owners = new Owners(options.shards(), members);
         doubts = new Doubts(members, owners);
+        arrival = new Arrival(id, members, owners);
         hosted = new HostedShards(host, loop, clock, this::changed, this::publish);
         picture = Picture.EMPTY;
     }
@@ -149,6 +154,33 @@ public final class Node implements ShardMap {
     /** True if no other node accepts shards. */
     private boolean isLast() {
         return owners.placement().without(id).least() == null;
+    }
+
+    /** Begins or ends a drain. A drained node leaves the shards to others, as long as any of them can have shards. */
+    Future<Void> drain(boolean drains) {
+        return onLoop(() -> {
+                    if (drains != draining) {
+                        LOG.info(drains ? "this node is drained: its shards go to others" : "the drain has ended");
+                        draining = drains;
+                        changed();
+                    }
+                    return drains;
+                })
+                .mapEmpty();
+    }
+
+    Future<ClusterView> view() {
+        return onLoop(() -> {
+            List<ClusterView.Member> all = new ArrayList<>(members.others());
+            all.add(new ClusterView.Member(id, line(), false));
+            return new ClusterView(id, options.shards(), all, members.unheardMs(nowMs()));
+        });
+    }
+
+    private <T> Future<T> onLoop(Supplier<T> task) {
+        Promise<T> result = Promise.promise();
+        loop.post(() -> result.complete(task.get()));
+        return result.future();
     }
 
     /** Ends the heartbeats. */
@@ -228,16 +260,28 @@ public final class Node implements ShardMap {
                 fitness.isFit(),
                 StoredFormat.newest(),
                 doubts.own(),
-                clientUrl);
+                clientUrl,
+                phase());
     }
 
-    /** True if this node is unfit, and a fit one can have its shards. If all are unfit, they go on as usual. */
+    private NodeLine.Phase phase() {
+        if (leaving || draining) {
+            return leaving ? NodeLine.Phase.STOPPING : NodeLine.Phase.DRAINING;
+        }
+        return arrival.isOver() ? NodeLine.Phase.SERVING : NodeLine.Phase.JOINING;
+    }
+
+    /**
+     * True if this node is unfit or drained, and a better one can have its shards. A drained node is better than an unfit one. If no node is
+     * better, this one goes on as usual.
+     */
     private boolean standsBack() {
-        return !fitness.isFit()
+        return (draining || !fitness.isFit())
                 && members.present().entrySet().stream()
                         .anyMatch(node -> !node.getKey().equals(id)
                                 && node.getValue().fit()
-                                && node.getValue().accepting());
+                                && node.getValue().accepting()
+                                && (!fitness.isFit() || node.getValue().phase() != NodeLine.Phase.DRAINING));
     }
 
     private long nowMs() {
@@ -293,6 +337,10 @@ public final class Node implements ShardMap {
         }
         hosted.prepare(leaving || standsBack() ? Map.of() : offered());
         giveOneAway();
+        if (!arrival.isOver()) {
+            Set<Integer> served = hosted.serving().keySet();
+            arrival.look(served.size(), served.stream().anyMatch(host::isInterim));
+        }
         publish();
     }
 
@@ -457,6 +505,14 @@ public final class Node implements ShardMap {
     /** See {@link Picture#requireFormat}. */
     public void requireFormat(int format) {
         picture.requireFormat(format);
+    }
+
+    String id() {
+        return id;
+    }
+
+    boolean isDraining() {
+        return draining;
     }
 
     /** True from {@link #leave} on. */

@@ -92,10 +92,16 @@ public final class NodeHealth implements Health {
                 : worst;
     }
 
+    @Override
+    public String unsettled() {
+        return node.arrival.awaited();
+    }
+
     private Check cluster() {
         List<Integer> away = away();
         Status status = Status.OK;
-        String detail = "this node serves " + served.size() + " of " + node.shards() + " shards";
+        String detail = "this node serves " + served.size() + " of " + node.shards() + " shards"
+                + (node.isDraining() ? ", and is drained" : "");
         if (node.isLeaving()) {
             status = Status.FAILING;
             detail = "the node is stopping";
@@ -140,6 +146,16 @@ public final class NodeHealth implements Health {
         scrape.counter("tidemark_link_payloads", "Events that came in answers of other nodes", links.payloads.sum());
         scrape.append(gauge("tidemark_cluster_shards", "Shards that this node serves", here.size()));
         scrape.append(gauge("tidemark_cluster_shards_away", "Shards that no node serves", away().size()));
+        long interim = here.values().stream()
+                .filter(backend -> backend.health().isInterim())
+                .count();
+        scrape.append(
+                gauge("tidemark_cluster_shards_interim", "Shards that this node serves without their archives", (int)
+                        interim));
+        scrape.append(gauge(
+                "tidemark_cluster_drained",
+                "1 if this node leaves its shards to others on request, else 0",
+                node.isDraining() ? 1 : 0));
     }
 
     /** Prints a whole number, because scripts wait for these lines. The library would write 3.0. */

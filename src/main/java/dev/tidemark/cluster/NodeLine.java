@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
- * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, and {@code clients=URL} for its address for clients. Later
+ * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, and {@code phase=DRAINING} unless its {@link Phase} is the usual one. Later
  * versions may add fields at the end.
  */
 record NodeLine(
@@ -36,16 +36,36 @@ record NodeLine(
         boolean fit,
         int format,
         SortedMap<Integer, Long> doubts,
-        @Nullable String clientUrl) {
+        @Nullable String clientUrl,
+        Phase phase) {
+
+    /** The place of a node between its start and its stop. */
+    enum Phase {
+        /** See {@link Arrival}. */
+        JOINING,
+        SERVING,
+        DRAINING,
+        STOPPING
+    }
 
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
             + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
-            + "(?: clients=(\\S+))?(?: .*)?");
+            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE = new NodeLine(
-            "", false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), null, false, 1, new TreeMap<>(), null);
+            "",
+            false,
+            new TreeMap<>(),
+            new TreeMap<>(),
+            new TreeMap<>(),
+            null,
+            false,
+            1,
+            new TreeMap<>(),
+            null,
+            Phase.SERVING);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -63,7 +83,8 @@ record NodeLine(
                         parts.group(8) == null,
                         parts.group(9) == null ? 1 : Integer.parseInt(parts.group(9)),
                         shards(parts.group(10) == null ? "-" : parts.group(10)),
-                        parts.group(11))
+                        parts.group(11),
+                        parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)))
                 : UNREADABLE;
     }
 
@@ -97,7 +118,8 @@ record NodeLine(
                         text(prepared),
                         offer == null ? "-" : offer.shard + ">" + offer.target)
                 + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
-                + (clientUrl == null ? "" : " clients=" + clientUrl);
+                + (clientUrl == null ? "" : " clients=" + clientUrl)
+                + (phase == Phase.SERVING ? "" : " phase=" + phase);
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */

@@ -1,6 +1,5 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
@@ -10,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;

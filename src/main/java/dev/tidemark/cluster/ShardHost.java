@@ -48,4 +48,9 @@ public interface ShardHost {
     default boolean isFetching(int shard) {
         return false;
     }
+
+    /** True if a served shard has an interim server. Asked at every heartbeat. */
+    default boolean isInterim(int shard) {
+        return false;
+    }
 }

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the highest {@link WriterOrder#sequence} of the stream so far; only on the last event of a request
  */
 public record EventExtras(
-        @Nullable Producer producer, @Nullable RequestMark request, List<OrdinalRange> voided, @Nullable String sequence) {
+        @Nullable Producer producer,
+        @Nullable RequestMark request,
+        List<OrdinalRange> voided,
+        @Nullable String sequence) {
 
     public EventExtras {
         if (request != null && producer == null) {

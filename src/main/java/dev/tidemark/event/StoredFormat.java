@@ -10,8 +10,19 @@ import java.util.Map;
  */
 public final class StoredFormat {
     /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
-    private static final Map<Setting, Integer> NEWER_SETTINGS =
-            Map.of(Setting.SPREAD, 2, Setting.FINISH_AFTER_IDLE, 5, Setting.EXPIRE_AFTER, 5, Setting.EXPIRE_FROM, 9, Setting.EXPIRE_AT, 9, Setting.CONTENT_TYPE, 9);
+    private static final Map<Setting, Integer> NEWER_SETTINGS = Map.of(
+            Setting.SPREAD,
+            2,
+            Setting.FINISH_AFTER_IDLE,
+            5,
+            Setting.EXPIRE_AFTER,
+            5,
+            Setting.EXPIRE_FROM,
+            9,
+            Setting.EXPIRE_AT,
+            9,
+            Setting.CONTENT_TYPE,
+            9);
 
     /** The format that brought packs in the live log, and blocks in the archive, the tier and backups. */
     public static final int BLOCKS = 3;

@@ -1,7 +1,8 @@
 package dev.tidemark.event;
 
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Problem;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A writer's demands on the order of its requests.
  *

@@ -1,9 +1,9 @@
 package dev.tidemark.fold;
 
-import dev.tidemark.event.Event;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Gap;
@@ -24,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  * @param finish null unless the newest archived event is one
  * @param sequence that of the newest archived event; null if it has none
  */
-public record StreamEnd(List<Stripe> stripes, @Nullable Finish finish, @Nullable String sequence, ArchiveCount count, Figures figures) {
+public record StreamEnd(
+        List<Stripe> stripes,
+        @Nullable Finish finish,
+        @Nullable String sequence,
+        ArchiveCount count,
+        Figures figures) {
 
     /** @param requests those of producers; null if they are too many to keep */
     public record Stripe(Archived archived, @Nullable List<StoredRequest> requests) {}

@@ -1,8 +1,8 @@
 package dev.tidemark.http;
 
-import dev.tidemark.http.durable.DurableHeaders;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
+import dev.tidemark.http.durable.DurableHeaders;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -217,7 +217,9 @@ final class Admission {
         }
         var headers = exchange.response.headers();
         headers.set("access-control-allow-origin", origin);
-        headers.set("access-control-expose-headers", exchange.target.isDurable() ? DurableHeaders.EXPOSED : EXPOSED_HEADERS);
+        headers.set(
+                "access-control-expose-headers",
+                exchange.target.isDurable() ? DurableHeaders.EXPOSED : EXPOSED_HEADERS);
         headers.set(HttpHeaders.VARY, "Origin");
         if ((exchange.target.isBelowStream("/events") || exchange.target.path().equals(ManyRoute.PATH))
                 && !exchange.onlyReads()) {
@@ -283,7 +285,9 @@ final class Admission {
                     .results()
                     .map(name -> ", " + name.group())
                     .collect(Collectors.joining());
-            headers.set("access-control-allow-headers", PREFLIGHT_HEADERS + (exchange.target.isDurable() ? ", " + DurableHeaders.ALLOWED : attributes));
+            headers.set(
+                    "access-control-allow-headers",
+                    PREFLIGHT_HEADERS + (exchange.target.isDurable() ? ", " + DurableHeaders.ALLOWED : attributes));
             headers.set("access-control-max-age", "600");
             exchange.empty(204);
         }

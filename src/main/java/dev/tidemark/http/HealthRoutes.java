@@ -14,9 +14,11 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 
-/** {@code /health/live}, {@code /health/ready}, {@code /metrics}, the descriptions of the API, and the home page. */
+/** {@code /health/live}, {@code /health/ready}, {@code /health/settled}, {@code /metrics}, the descriptions of the API, and the home page. */
 final class HealthRoutes {
     private static final String YAML = "application/yaml";
     private static final String SOME_MINUTES = "public, max-age=300";
@@ -97,9 +99,25 @@ final class HealthRoutes {
 
     /** Answers 200, or 503 with the same body if a check fails. Details name streams, so they are for administrators. */
     void ready(Exchange exchange) {
+        report(exchange, health.checks());
+    }
+
+    /** Like {@link #ready}, but a new node also fails until it has had its share of the shards. */
+    void settled(Exchange exchange) {
+        String awaited = health.unsettled();
+        List<Check> checks = new ArrayList<>(health.checks());
+        if (!awaited.isEmpty()) {
+            checks.replaceAll(check -> check.name().equals("cluster") && check.status() != Status.FAILING
+                    ? new Check(check.name(), Status.FAILING, awaited, check.sinceMs())
+                    : check);
+        }
+        report(exchange, checks);
+    }
+
+    private static void report(Exchange exchange, List<Check> all) {
         Status worst = Status.OK;
         JsonObject checks = new JsonObject();
-        for (Check check : health.checks()) {
+        for (Check check : all) {
             worst = check.status().compareTo(worst) > 0 ? check.status() : worst;
             checks.put(
                     check.name(),

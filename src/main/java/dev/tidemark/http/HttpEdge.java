@@ -1,12 +1,12 @@
 package dev.tidemark.http;
 
-import dev.tidemark.http.durable.DurableRoutes;
-import dev.tidemark.http.durable.LiveReads;
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.durable.DurableRoutes;
+import dev.tidemark.http.durable.LiveReads;
 import dev.tidemark.http.exchange.AnswerBuffer;
 import dev.tidemark.http.exchange.ClientConnection;
 import dev.tidemark.http.exchange.Compressor;
@@ -112,8 +112,8 @@ public final class HttpEdge extends VerticleBase {
         follow = new FollowRoutes(backend, limits, options, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
         liveReads = new LiveReads(limits, follow.figures, options.timeouts(), clock);
- DurableRoutes durable = new DurableRoutes(backend, liveReads, options.limits(), figures);
- routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), figures, clock);
+        DurableRoutes durable = new DurableRoutes(backend, liveReads, options.limits(), figures);
+        routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), figures, clock);
     }
 
     public BodyMemory bodies() {
@@ -194,7 +194,10 @@ public final class HttpEdge extends VerticleBase {
     }
 
     private boolean makesRoom() {
-        return follow.makesRoom() || consumers.makesRoom() || liveReads.makesRoom() || (front != null && front.makesRoom());
+        return follow.makesRoom()
+                || consumers.makesRoom()
+                || liveReads.makesRoom()
+                || (front != null && front.makesRoom());
     }
 
     /** True while a request or a subscription is under way. */
@@ -223,7 +226,7 @@ public final class HttpEdge extends VerticleBase {
         }
         follow.tick(nowNs);
         consumers.tick(nowNs);
- liveReads.tick(nowNs);
+        liveReads.tick(nowNs);
         if (front != null) {
             front.tick(nowNs);
         }
@@ -314,7 +317,7 @@ public final class HttpEdge extends VerticleBase {
         stopping = true;
         follow.stop();
         consumers.stop();
- liveReads.stop();
+        liveReads.stop();
         Promise<Void> quiet = Promise.promise();
         awaitQuiet(quiet, clock.monotonicNs());
         return quiet.future().eventually(() -> {

@@ -80,7 +80,8 @@ public record HttpOptions(
             long pongMs,
             long closeMs,
             long partMs,
- long longPollMs) {
-        public static final Timeouts DEFAULT = new Timeouts(60_000, 30_000, 2_000, 15_000, 20_000, 20_000, 5_000, 0, 20_000);
+            long longPollMs) {
+        public static final Timeouts DEFAULT =
+                new Timeouts(60_000, 30_000, 2_000, 15_000, 20_000, 20_000, 5_000, 0, 20_000);
     }
 }

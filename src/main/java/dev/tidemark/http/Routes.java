@@ -1,6 +1,5 @@
 package dev.tidemark.http;
 
-import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
@@ -9,11 +8,13 @@ import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Settle.Verb;
+import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
 import dev.tidemark.http.follow.ConsumerRoutes;
 import dev.tidemark.http.follow.FollowRoutes;
+import dev.tidemark.http.forward.AdminRoutes;
 import dev.tidemark.http.group.AllGroups;
 import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.http.group.GroupRoutes;
@@ -38,7 +39,7 @@ final class Routes {
     private static final String TAIL = "tail";
     private static final String WITHOUT_SLASH = "leave out the '/' at the end of the path";
     private static final Pattern WHILE_STOPPING =
-            Pattern.compile("/health/(live|ready)|/metrics|" + STREAM + "(" + GROUP + ")?/subscribe");
+            Pattern.compile("/health/(live|ready|settled)|/metrics|" + STREAM + "(" + GROUP + ")?/subscribe");
     /** All methods in use, in the order in which {@code Allow} lists them. */
     private static final List<HttpMethod> METHODS =
             List.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE);
@@ -62,7 +63,7 @@ final class Routes {
             HttpFigures figures,
             Clock clock) {
         this.backend = backend;
- this.durable = durable;
+        this.durable = durable;
         MemberRoutes members = new MemberRoutes(backend, limits);
         append = new AppendRoute(backend, limits, figures, clock);
         read = new ReadRoutes(backend, members, follow, limits);
@@ -101,6 +102,9 @@ final class Routes {
                 HttpMethod.HEAD);
         at("live", "/health/live", server::live, HttpMethod.GET, HttpMethod.HEAD);
         at("ready", "/health/ready", server::ready, HttpMethod.GET, HttpMethod.HEAD);
+        at("settled", "/health/settled", server::settled, HttpMethod.GET, HttpMethod.HEAD);
+        at("cluster", AdminRoutes.STATUS, AdminRoutes::refuse, HttpMethod.GET, HttpMethod.HEAD);
+        at("drain", AdminRoutes.DRAIN, AdminRoutes::refuse, HttpMethod.PUT, HttpMethod.DELETE);
         at("metrics", "/metrics", server::metrics, HttpMethod.GET, HttpMethod.HEAD);
         at("openapi", "/openapi\\.yaml", server::openapi, HttpMethod.GET, HttpMethod.HEAD);
         at("asyncapi", "/asyncapi\\.yaml", server::asyncapi, HttpMethod.GET, HttpMethod.HEAD);

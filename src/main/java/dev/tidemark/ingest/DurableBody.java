@@ -1,16 +1,17 @@
 package dev.tidemark.ingest;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import dev.tidemark.ingest.body.BodyFormat;
-import dev.tidemark.ingest.body.BodyParser;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
-import dev.tidemark.event.json.JsonScanner;
 import dev.tidemark.event.Limits;
-import java.util.List;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.ingest.body.BodyFormat;
+import dev.tidemark.ingest.body.BodyParser;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
 /** Turns a body of the Durable Streams protocol into events. Only {@code application/json} is parsed; other bytes stay as they are. */
 final class DurableBody {
     private static final String TEXT = "text/plain";
@@ -48,7 +49,8 @@ final class DurableBody {
         if (!scanner.isOneValue(start, body.length)) {
             // Alone, each element may be good, and so may a second array.
             var unused = parser.parse(ELEMENTS, body, Event.NO_TIME);
-            throw new Problem(Problem.Kind.BAD_BODY, "the body must be exactly one JSON value; put several into one array");
+            throw new Problem(
+                    Problem.Kind.BAD_BODY, "the body must be exactly one JSON value; put several into one array");
         }
         boolean isEmpty = body[scanner.space(start + 1, body.length)] == ']';
         return isEmpty ? List.of() : parser.parse(ELEMENTS, body, Event.NO_TIME);

@@ -1,8 +1,8 @@
 package dev.tidemark.ingest;
 
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.buffer.Buffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A creation or an append of the Durable Streams protocol, as the HTTP edge hands it over.

@@ -1,32 +1,33 @@
 package dev.tidemark.ingest;
 
-import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
-import java.util.EnumMap;
-import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
-import io.vertx.core.Future;
-import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.event.Limits;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import java.util.Map;
 import dev.tidemark.event.NewEvent;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
-import io.vertx.core.Promise;
-import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.id.StreamName;
-import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.stream.Streams;
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.event.WriterOrder;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.ingest.body.BodyFormat;
+import dev.tidemark.ingest.body.Gunzip;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Streams;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Creations and appends by the rules of the Durable Streams protocol, on the streams of a shard. Called on any Vert.x context; futures
  * complete on that context and fail with a {@link Problem}.
@@ -61,7 +62,8 @@ public final class DurableWrites {
     public record Lifetime(long unusedMs, long atMs) {
         /** The lifetime of a stream, as the protocol sees it. It has no word for one that only appends renew, such as a rule's. */
         public static Lifetime of(StreamSettings settings) {
-            return new Lifetime(settings.expiresFromUse() ? settings.expireAfterMs() : Units.NONE, settings.expireAtMs());
+            return new Lifetime(
+                    settings.expiresFromUse() ? settings.expireAfterMs() : Units.NONE, settings.expireAtMs());
         }
     }
 
@@ -91,7 +93,9 @@ public final class DurableWrites {
 
     private static void checkOrder(LiveStream stream) {
         if (stream.membership() != null || !stream.settings().arrivesInOrder()) {
-            throw conflict(stream, "has several stripes or members, or an acceptance window, and so no last offset; use /v1/streams");
+            throw conflict(
+                    stream,
+                    "has several stripes or members, or an acceptance window, and so no last offset; use /v1/streams");
         }
     }
 
@@ -102,7 +106,8 @@ public final class DurableWrites {
     /** Notes a read. Fails only if the stream is gone: a full disk mustn't stop reads, and the next one tries again. */
     public Future<Void> renew(LiveStream stream) {
         return streams.renew(stream)
-                .recover(failure -> Problem.isNotFound(failure) ? Future.failedFuture(failure) : Future.succeededFuture());
+                .recover(failure ->
+                        Problem.isNotFound(failure) ? Future.failedFuture(failure) : Future.succeededFuture());
     }
 
     // ---- creation
@@ -116,11 +121,12 @@ public final class DurableWrites {
     public Future<Streams.Created> create(DurableRequest request, Lifetime lifetime, boolean byManager) {
         String sent = request.contentType();
         String type = sent == null || sent.isBlank() ? ContentType.OCTET_STREAM : ContentType.normalize(sent);
-        return events(request, type).compose(data -> streams.createIfAbsent(request.name(), settings(type, lifetime), byManager)
-                .compose(there -> {
-                    checkSame(there.stream(), type, lifetime);
-                    return begin(there, request, data).map(there);
-                }));
+        return events(request, type)
+                .compose(data -> streams.createIfAbsent(request.name(), settings(type, lifetime), byManager)
+                        .compose(there -> {
+                            checkSame(there.stream(), type, lifetime);
+                            return begin(there, request, data).map(there);
+                        }));
     }
 
     private static Map<Setting, Object> settings(String type, Lifetime lifetime) {
@@ -164,9 +170,12 @@ public final class DurableWrites {
     }
 
     private static Future<Void> checkClosure(LiveStream stream, boolean closed) {
-        return stream.open().compose(opened -> (stream.finish() != null) == closed
-                ? Future.succeededFuture()
-                : Future.failedFuture(conflict(stream, closed ? "exists, and isn't closed; close it with POST" : "exists, and is closed")));
+        return stream.open()
+                .compose(opened -> (stream.finish() != null) == closed
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(conflict(
+                                stream,
+                                closed ? "exists, and isn't closed; close it with POST" : "exists, and is closed")));
     }
 
     // ---- appends
@@ -176,13 +185,15 @@ public final class DurableWrites {
      *
      * @param sequence see {@link WriterOrder#sequence}
      */
-    public Future<AppendResult> append(LiveStream stream, DurableRequest request, ProducerHeaders headers, @Nullable String sequence) {
+    public Future<AppendResult> append(
+            LiveStream stream, DurableRequest request, ProducerHeaders headers, @Nullable String sequence) {
         checkWritable(stream);
         Producer producer = headers.producer();
         String type = request.contentType();
         boolean hasBody = request.body().length() > 0;
         if (hasBody && (type == null || type.isBlank())) {
-            throw Problem.badParameter("Content-Type", "header Content-Type is missing; the stream has " + typeOf(stream));
+            throw Problem.badParameter(
+                    "Content-Type", "header Content-Type is missing; the stream has " + typeOf(stream));
         }
         if (hasBody && type != null && !hasType(stream, type)) {
             return stream.open().compose(opened -> Future.failedFuture(unlessClosed(stream, otherType(stream, type))));
@@ -190,10 +201,13 @@ public final class DurableWrites {
         return events(request, typeOf(stream)).compose(data -> {
             if (data.isEmpty() && (hasBody || !request.closes())) {
                 throw BodyReading.storedNothing(new Problem(
-                        Problem.Kind.BAD_BODY, "the body has no data; only a close (Stream-Closed: true) may come without a body"));
+                        Problem.Kind.BAD_BODY,
+                        "the body has no data; only a close (Stream-Closed: true) may come without a body"));
             }
             Append append = new Append(stream, request, data, producer, new WriterOrder(producer != null, sequence));
-            return sequence == null ? append.send(0) : streams.beginSequence(stream).compose(begun -> append.send(0));
+            return sequence == null
+                    ? append.send(0)
+                    : streams.beginSequence(stream).compose(begun -> append.send(0));
         });
     }
 
@@ -205,7 +219,12 @@ public final class DurableWrites {
         private final @Nullable ProducerRequest once;
         private final WriterOrder order;
 
-        Append(LiveStream stream, DurableRequest request, List<NewEvent> data, @Nullable Producer producer, WriterOrder order) {
+        Append(
+                LiveStream stream,
+                DurableRequest request,
+                List<NewEvent> data,
+                @Nullable Producer producer,
+                WriterOrder order) {
             this.stream = stream;
             this.request = request;
             this.data = data;
@@ -214,13 +233,15 @@ public final class DurableWrites {
         }
 
         Future<AppendResult> send(long waitedMs) {
-            return store(stream, request, data, once, null, order).compose(this::stored, failure -> failed(failure, waitedMs));
+            return store(stream, request, data, once, null, order)
+                    .compose(this::stored, failure -> failed(failure, waitedMs));
         }
 
         /** Anybody may close a closed stream, except a producer, whose number would then count as stored. */
         private Future<AppendResult> stored(AppendResult result) {
             return once != null && result.duplicate()
-                    ? Future.failedFuture(Objects.requireNonNull(stream.finish()).refusal(stream.id()))
+                    ? Future.failedFuture(
+                            Objects.requireNonNull(stream.finish()).refusal(stream.id()))
                     : Future.succeededFuture(result);
         }
 
@@ -235,7 +256,8 @@ public final class DurableWrites {
                 // A client would retry a 409 for ever, and send all its requests as number 0 after a 403.
                 return Future.failedFuture(BodyReading.storedNothing(Problem.badParameter(
                         ProducerHeaders.SEQ,
-                        gap.detail() + ". A producer is forgotten after a day without appends; begin a new epoch with 0")));
+                        gap.detail()
+                                + ". A producer is forgotten after a day without appends; begin a new epoch with 0")));
             }
             long pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, waitedMs));
             Promise<Void> paused = Promise.promise();
@@ -255,7 +277,16 @@ public final class DurableWrites {
         return writer.append(
                 stream,
                 new StreamWriter.Request(
-                        stream.name(), AppendRequest.WHOLE, events, once, end, request.connection(), false, null, Map.of(), order),
+                        stream.name(),
+                        AppendRequest.WHOLE,
+                        events,
+                        once,
+                        end,
+                        request.connection(),
+                        false,
+                        null,
+                        Map.of(),
+                        order),
                 request.share());
     }
 
@@ -282,7 +313,8 @@ public final class DurableWrites {
 
     private static void checkWritable(LiveStream stream) {
         if (stream.id().generation().isAdopted()) {
-            throw BodyReading.storedNothing(new Problem(Problem.Kind.METHOD_NOT_ALLOWED, stream.readOnly().detail()));
+            throw BodyReading.storedNothing(new Problem(
+                    Problem.Kind.METHOD_NOT_ALLOWED, stream.readOnly().detail()));
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.tidemark.ingest;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -151,7 +151,7 @@ public final class StreamIngest implements Ingest {
                 request.archived(),
                 cloudEvent == null ? hint(request, format, body, data) : null,
                 request.life().lifetimes(),
- WriterOrder.ANY);
+                WriterOrder.ANY);
     }
 
     private static @Nullable String hint(AppendRequest request, BodyFormat format, byte[] body, List<NewEvent> events) {

@@ -1,13 +1,13 @@
 package dev.tidemark.ingest;
 
 import dev.tidemark.event.ContentType;
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
@@ -127,7 +127,7 @@ final class StreamWriter {
                 false,
                 null,
                 part.lifetimes(),
- WriterOrder.ANY);
+                WriterOrder.ANY);
         return append(request, weight(part.events(), null), part.member() == AppendRequest.WHOLE);
     }
 
@@ -212,7 +212,9 @@ final class StreamWriter {
         List<NewEvent> events = request.events();
         Future<Appends.Appended> stored = weight <= BatchTurns.SMALL
                 ? appends.append(stream, stripe, events, once, request.expectedEnd(), request.order())
-                : storing.take(weight, () -> appends.append(stream, stripe, events, once, request.expectedEnd(), request.order()));
+                : storing.take(
+                        weight,
+                        () -> appends.append(stream, stripe, events, once, request.expectedEnd(), request.order()));
         boolean onlyFinishes = Finish.is(events.get(0).type()) && events.get(0).importId() == null;
         return onlyFinishes ? stored.recover(failure -> finishedBefore(stream, failure)) : stored;
     }
@@ -234,8 +236,8 @@ final class StreamWriter {
             if (!ContentType.isJson(event.type())) {
                 throw BodyReading.storedNothing(new Problem(
                         Problem.Kind.UNSUPPORTED_TYPE,
-                        "stream '" + stream.name() + "' has the content_type " + ContentType.JSON + ", and takes no event of "
-                                + Problem.quote(event.type())));
+                        "stream '" + stream.name() + "' has the content_type " + ContentType.JSON
+                                + ", and takes no event of " + Problem.quote(event.type())));
             }
         }
     }

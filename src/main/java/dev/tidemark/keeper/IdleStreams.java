@@ -343,6 +343,7 @@ public final class IdleStreams {
 
     /** Takes a stream whose time has come; null if there is none, or no room. The rounds deal with it once it is open. */
     public @Nullable KeeperStream takeDue(long nowMs) {
+        forgetCleared();
         while (!directory.count.isFull()) {
             StreamName name = young.takeDue(nowMs);
             KeeperStream stream = name == null ? null : directory.find(name);

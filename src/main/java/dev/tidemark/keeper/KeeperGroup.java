@@ -1,10 +1,10 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
@@ -121,8 +121,9 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             List<NewEvent> events,
             @Nullable ProducerRequest request,
             @Nullable ExpectedEnd expectedEnd,
- WriterOrder order) {
-        return ((KeeperStream) stream).guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
+            WriterOrder order) {
+        return ((KeeperStream) stream)
+                .guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
     }
 
     private Future<Appended> hand(
@@ -131,7 +132,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             List<NewEvent> events,
             @Nullable ProducerRequest request,
             @Nullable ExpectedEnd expectedEnd,
- WriterOrder order) {
+            WriterOrder order) {
         Promise<Appended> promise = callers.promise();
         PendingAppend append = new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise);
         owner(stream, stripe)

@@ -38,6 +38,9 @@ public final class KeeperStream implements LiveStream {
         volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
         public volatile List<OrdinalRange> voided = List.of();
         public volatile long passedOver;
+        /** W as the keeper has last heard of it. */
+        public volatile Position folded = Position.ZERO;
+
         volatile @Nullable StartLoss lossAtStart;
         /** The losses that an adopted stream has in memory, rising. */
         public volatile List<KnownLoss> losses = List.of();
@@ -507,6 +510,17 @@ public final class KeeperStream implements LiveStream {
     /** Ends the window early for all events that the stream has now. */
     public void endWindow() {
         finalEarly(newest());
+    }
+
+    /** An upper bound of the age of the oldest event that isn't folded. Cheap enough for a walk over all streams. */
+    public long foldLagMsMax(long nowMs) {
+        StripeSnapshot snapshot = snapshot(0);
+        Position folded = published(0).folded;
+        if (isMerged() || snapshot.arrivals() != null || !snapshot.covers(folded)) {
+            return Long.MAX_VALUE;
+        }
+        long oldestMs = snapshot.oldestMsAfter(folded);
+        return oldestMs == Long.MAX_VALUE ? 0 : Math.max(nowMs, snapshot.tail().ms()) - oldestMs;
     }
 
     /** The position up to which the stream's order is final. */

@@ -89,7 +89,9 @@ public final class Lifetimes {
      */
     public long nextMs(KeeperStream stream, long writableSinceMs) {
         long lifetimeMs = stream.settings().lifetimeMs();
-        if (stream.isDeleted() || stream.isIdle() || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
+        if (stream.isDeleted()
+                || stream.isIdle()
+                || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
             return Long.MAX_VALUE;
         }
         long keyLookMs =
@@ -179,7 +181,8 @@ public final class Lifetimes {
 
     private Future<?> begin(KeeperStream stream, long lifetimeMs) {
         if (lifetimeMs != stream.settings().expireAfterMs() || stream.settings().expireAtMs() != Units.NONE) {
-            return streams.update(stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
+            return streams.update(
+                    stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
                 ? renewLifetime(stream, clock.wallMs())

@@ -1,11 +1,11 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.StoredFormat;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -301,19 +301,23 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
-        return use(name).compose(unexpired -> changes.run(name, () -> {
-            KeeperStream there = find(name);
-            if (there != null) {
-                return Future.succeededFuture(new Created(there, false));
-            }
-            if (!autoCreate && !byManager) {
-                throw new Problem(
-                        Problem.Kind.FORBIDDEN,
-                        "there is no stream '" + name + "', and streams.auto_create is off; creating it needs the right 'admin'");
-            }
-            return create(name, settings, null)
-                    .compose(made -> lifetimes.created((KeeperStream) made.stream()).map(made));
-        }));
+        return use(name)
+                .compose(unexpired -> changes.run(name, () -> {
+                    KeeperStream there = find(name);
+                    if (there != null) {
+                        return Future.succeededFuture(new Created(there, false));
+                    }
+                    if (!autoCreate && !byManager) {
+                        throw new Problem(
+                                Problem.Kind.FORBIDDEN,
+                                "there is no stream '" + name
+                                        + "', and streams.auto_create is off; creating it needs the right 'manage'");
+                    }
+                    return create(name, settings, null)
+                            .compose(made -> lifetimes
+                                    .created((KeeperStream) made.stream())
+                                    .map(made));
+                }));
     }
 
     @Override
@@ -325,7 +329,8 @@ public final class StreamDirectory implements Streams {
     public Future<Void> beginSequence(LiveStream stream) {
         return stream.isSequenced()
                 ? Future.succeededFuture()
-                : catalog.revise(((KeeperStream) stream).entry, record -> record.withEventsFormat(StoredFormat.DURABLE_STREAMS));
+                : catalog.revise(
+                        ((KeeperStream) stream).entry, record -> record.withEventsFormat(StoredFormat.DURABLE_STREAMS));
     }
 
     @Override

@@ -327,6 +327,11 @@ public final class StreamReads implements Reads, Audits.Port {
         return folded ? 0 : knownSeam(stream).foldLagMs();
     }
 
+    /** The time from which {@link #foldLagMs} counts, Unix milliseconds. */
+    public long nowMs() {
+        return ports.clock().wallMs();
+    }
+
     /** Number of subscriptions under way. Any thread. */
     public long subscriptions() {
         return feeds.subscriptions();

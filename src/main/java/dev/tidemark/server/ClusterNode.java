@@ -3,6 +3,7 @@ package dev.tidemark.server;
 import com.google.errorprone.annotations.Keep;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.ClusterAdmin;
 import dev.tidemark.backend.Health;
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.cluster.ClusterFormat;
@@ -10,6 +11,7 @@ import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.HeartbeatThread;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.Node;
+import dev.tidemark.cluster.NodeAdmin;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
 import dev.tidemark.group.Groups;
@@ -225,7 +227,8 @@ final class ClusterNode extends Service {
             HttpOptions options,
             @Nullable RespOptions resp,
             NodeTrust trust,
-            LinkedShards calls) {}
+            LinkedShards calls,
+            ClusterAdmin admin) {}
 
     /** Blocks. */
     private Ports newPorts(Node node) throws IOException {
@@ -280,7 +283,14 @@ final class ClusterNode extends Service {
                 http,
                 settings.resp(http),
                 trust,
-                calls);
+                calls,
+                new NodeAdmin(
+                        vertx,
+                        new NodeAdmin.Names(configuration.get(ConfigurationKey.CLUSTER_NAME), ProcessMetrics.version()),
+                        node,
+                        shards.served(),
+                        health,
+                        format));
     }
 
     /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */
@@ -328,7 +338,8 @@ final class ClusterNode extends Service {
                 configuration.get(ConfigurationKey.CLUSTER_HOLD),
                 own,
                 forNodes,
-                ports.calls);
+                ports.calls,
+                ports.admin);
         return ports.edges
                 .deploy(ports.backend, front, options)
                 .recover(failure ->

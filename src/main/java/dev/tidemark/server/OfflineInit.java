@@ -2,16 +2,18 @@ package dev.tidemark.server;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.init.ClusterInit;
+import dev.tidemark.cluster.init.ClusterRestore;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Makes the tier of a cluster, before its first start, from that of a single server. */
+/** Makes the tier of a cluster, before its first start, from that of a single server, or from a backup. */
 public final class OfflineInit {
     private OfflineInit() {}
 
@@ -25,11 +27,41 @@ public final class OfflineInit {
     public static String run(
             Configuration cluster, String from, boolean acceptsLoss, boolean trustsStop, Consumer<String> progress)
             throws IOException {
+        return copy(
+                cluster,
+                source("--from", from),
+                acceptsLoss,
+                trustsStop,
+                (source, target, options, scratch) ->
+                        text(new ClusterInit(source, target, options, scratch, progress).run(), options));
+    }
+
+    /** The same from a backup. */
+    public static String restore(Configuration cluster, String backup, boolean acceptsLoss, Consumer<String> progress)
+            throws IOException {
+        return copy(
+                cluster,
+                source("DIR", backup),
+                acceptsLoss,
+                true,
+                (source, target, options, scratch) ->
+                        done(new ClusterRestore(source, target, options, scratch, progress).run(), options)
+                                + "Next: start the nodes of '" + options.cluster()
+                                + "' with an empty Redis. Readers get a gap where the backup ends.\n");
+    }
+
+    private interface Copy {
+        String run(ObjectStore source, ObjectStore target, ClusterInit.Options options, Path scratch)
+                throws IOException;
+    }
+
+    private static String copy(
+            Configuration cluster, StoreUrl source, boolean acceptsLoss, boolean trustsStop, Copy copy)
+            throws IOException {
         if (!cluster.isNode()) {
             throw new ConfigurationException(
                     "cluster.name: isn't set; this command takes the settings of the cluster's nodes");
         }
-        StoreUrl source = source(from);
         StoreUrl target = StoreUrl.parse(cluster.get(ConfigurationKey.TIER_URL));
         if (source.overlaps(target)) {
             throw new ConfigurationException("tier.url: " + target + " and " + source
@@ -43,7 +75,7 @@ public final class OfflineInit {
                 trustsStop);
         Path scratch = Files.createTempDirectory("tidemark-init");
         try {
-            return text(new ClusterInit(source.open(), target.open(), options, scratch, progress).run(), options);
+            return copy.run(source.open(), target.open(), options, scratch);
         } catch (ClusterInit.Refused e) {
             throw e;
         } catch (IOException e) {
@@ -53,25 +85,28 @@ public final class OfflineInit {
         }
     }
 
-    private static StoreUrl source(String from) {
+    private static StoreUrl source(String argument, String from) {
         try {
             return StoreUrl.parse(
                     from.matches("(s3|file):.*|\\w+://.*")
                             ? from
                             : Path.of(from).toUri().toString());
         } catch (IllegalArgumentException e) {
-            throw new ConfigurationException("--from: " + e.getMessage());
+            throw new ConfigurationException(argument + ": " + e.getMessage());
         }
     }
 
-    private static String text(ClusterInit.Outcome outcome, ClusterInit.Options options) {
-        String done = outcome.streams() + (outcome.streams() == 1 ? " stream" : " streams") + " in "
+    private static String done(ClusterInit.Outcome outcome, ClusterInit.Options options) {
+        return outcome.streams() + (outcome.streams() == 1 ? " stream" : " streams") + " in "
                 + options.shards() + " shards. Objects copied: " + outcome.copied() + " ("
                 + (outcome.copiedBytes() + 1023) / 1024 + " KiB), removed as outdated: " + outcome.removed() + ".\n";
+    }
+
+    private static String text(ClusterInit.Outcome outcome, ClusterInit.Options options) {
         String start = "Next: start the nodes of '" + options.cluster()
                 + "', with the streams.defaults that the server had. Don't start the server again.\n"
                 + (options.trustsStop() ? "" : "The first node must be able to read " + options.source() + ".\n");
-        return done
+        return done(outcome, options)
                 + switch (outcome.state()) {
                     case COPYING -> """
                             Not finished: the server still runs, or didn't stop cleanly. No node can start yet.

@@ -82,10 +82,10 @@ public final class OfflineRestore {
         return count(
                 directory,
                 stream -> (stream.record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs)
- || (stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
-                        && lifetimeMs != Units.NONE
-                        && stream.record.lifeFromMs() <= nowMs - lifetimeMs
-                        && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs));
+                        || (stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
+                                && lifetimeMs != Units.NONE
+                                && stream.record.lifeFromMs() <= nowMs - lifetimeMs
+                                && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs));
     }
 
     /** Counts the restored streams that lie only in the shared queue. Blocks. */

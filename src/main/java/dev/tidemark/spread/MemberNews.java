@@ -46,13 +46,13 @@ public final class MemberNews {
 
     /** The same appends. Those to a member wait until it is aligned, and are announced. */
     public Appends around(Appends appends) {
-        return (stream, stripe, events, request, expectedEnd) -> {
+        return (stream, stripe, events, request, expectedEnd, order) -> {
             if (stream.membership() == null) {
-                return appends.append(stream, stripe, events, request, expectedEnd);
+                return appends.append(stream, stripe, events, request, expectedEnd, order);
             }
             Member member = of((KeeperStream) stream);
             return member.alignment
-                    .inStep(() -> appends.append(stream, stripe, events, request, expectedEnd))
+                    .inStep(() -> appends.append(stream, stripe, events, request, expectedEnd, order))
                     .onSuccess(appended -> member.announceSoon());
         };
     }

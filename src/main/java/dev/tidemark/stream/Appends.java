@@ -1,9 +1,9 @@
 package dev.tidemark.stream;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
 import java.util.List;
@@ -32,7 +32,12 @@ public interface Appends {
             WriterOrder order);
 
     /** The same without demands on the order of the writer's requests. */
-    default Future<Appended> append(LiveStream stream, int stripe, List<NewEvent> events, @Nullable ProducerRequest request, @Nullable ExpectedEnd expectedEnd) {
+    default Future<Appended> append(
+            LiveStream stream,
+            int stripe,
+            List<NewEvent> events,
+            @Nullable ProducerRequest request,
+            @Nullable ExpectedEnd expectedEnd) {
         return append(stream, stripe, events, request, expectedEnd, WriterOrder.ANY);
     }
 

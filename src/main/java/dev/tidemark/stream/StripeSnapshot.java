@@ -85,8 +85,17 @@ public record StripeSnapshot(
 
     /** Time in the id of the oldest sealed event above {@code position}, Unix milliseconds; {@link Long#MAX_VALUE} if there is none. */
     public long oldestSealedMsAfter(Position position) {
+        return oldestMsAfter(position, chunks.sealed());
+    }
+
+    /** The same for all final events. */
+    public long oldestMsAfter(Position position) {
+        return oldestMsAfter(position, chunks.size());
+    }
+
+    private long oldestMsAfter(Position position, int amongChunks) {
         int first = chunks.firstAfter(position);
-        if (first >= chunks.sealed()) {
+        if (first >= amongChunks) {
             return Long.MAX_VALUE;
         }
         Chunk chunk = chunks.get(first);

@@ -104,7 +104,7 @@ public final class Backup {
                 - records.stream()
                         .filter(record -> record.id().name().isJournal()
                                 || record.settings().containsKey(Setting.EXPIRE_AFTER)
- || record.settings().containsKey(Setting.EXPIRE_AT))
+                                || record.settings().containsKey(Setting.EXPIRE_AT))
                         .count();
         if (count > 0 && gone.size() == streams.size()) {
             throw new IOException("the server has none of the " + count

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The folder {@code member-<i>/} of a backup, as a store of its own. It has member i of each spread stream, laid out as any stream is. */
-record MemberStore(ObjectStore backup, int member) implements ObjectStore {
-    String folder() {
+public record MemberStore(ObjectStore backup, int member) implements ObjectStore {
+    public String folder() {
         return "member-" + member + "/";
     }
 

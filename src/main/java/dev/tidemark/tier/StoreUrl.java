@@ -78,9 +78,11 @@ public record StoreUrl(
      * @throws IllegalArgumentException saying what is wrong with a URL
      */
     public static ObjectStore store(String directoryOrUrl) {
-        return directoryOrUrl.matches("(s3|file):.*")
-                ? parse(directoryOrUrl).open()
-                : new DirectoryStore(Path.of(directoryOrUrl));
+        return isUrl(directoryOrUrl) ? parse(directoryOrUrl).open() : new DirectoryStore(Path.of(directoryOrUrl));
+    }
+
+    static boolean isUrl(String place) {
+        return place.matches("(s3|file):.*");
     }
 
     private static Map<String, String> options(String text, @Nullable String query) {

@@ -100,7 +100,18 @@ public final class Sample {
             case 2 ->
                 new EventExtras(
                         null, List.of(new OrdinalRange(ordinal + 100, ordinal + 103), new OrdinalRange(9, 1L << 40)));
-            default -> null;
+            default -> ordinal % 7 == 0 ? sequenced(ordinal) : null;
         };
+    }
+
+    /** Alone, or between the other parts. */
+    private static EventExtras sequenced(long ordinal) {
+        return ordinal % 2 == 0
+                ? new EventExtras(null, null, List.of(), "n° " + ordinal)
+                : new EventExtras(
+                        new Producer("p", 0, ordinal),
+                        null,
+                        List.of(new OrdinalRange(ordinal + 1, ordinal + 2)),
+                        "" + ordinal);
     }
 }

@@ -135,6 +135,7 @@ final class ClusterSimulation implements Simulation {
                 node.slow = random.nextInt(2) * 30;
                 node.diskFull = random.nextInt(3) == 0;
                 node.pausesInAStart = random.nextBoolean();
+                node.drain(node.failing == 0 && node.slow > 0);
             }
             default -> {
                 if (living().size() < NODES_MAX) {
@@ -224,6 +225,7 @@ final class ClusterSimulation implements Simulation {
             node.failing = 0;
             node.slow = 0;
             node.diskFull = false;
+            node.drain(false);
         }
     }
 

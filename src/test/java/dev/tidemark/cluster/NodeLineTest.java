@@ -19,6 +19,16 @@ class NodeLineTest {
     }
 
     @Test
+    void thePhaseFollowsTheAddress() {
+        String text = FIRST_RELEASE + " format=9 clients=https://a:8440 phase=DRAINING";
+        assertEquals(NodeLine.Phase.DRAINING, NodeLine.of(text + " later=1").phase());
+        assertEquals(text, NodeLine.of(text).text(12));
+        assertEquals(
+                NodeLine.Phase.SERVING,
+                NodeLine.of(FIRST_RELEASE + " phase=UNHEARD_OF").phase());
+    }
+
+    @Test
     void theAddressForClientsComesLastAndFurtherFieldsArePassedOver() {
         for (String doubts : new String[] {"", " doubts=1:2"}) {
             String text = FIRST_RELEASE + " format=2" + doubts + " clients=https://a:8440";

@@ -48,6 +48,7 @@ final class SimulatedNode implements ShardHost {
     long jumpMs;
 
     boolean diskFull;
+    boolean isInterim;
     boolean paused;
     /** True if the process is paused as soon as a start has claimed its prefix. */
     boolean pausesInAStart;
@@ -140,6 +141,15 @@ final class SimulatedNode implements ShardHost {
         loop.kill();
         servers.values().forEach(server -> server.open = false);
         servers.clear();
+    }
+
+    void drain(boolean drains) {
+        var unused = node.drain(drains);
+    }
+
+    @Override
+    public boolean isInterim(int shard) {
+        return isInterim;
     }
 
     void leave() {

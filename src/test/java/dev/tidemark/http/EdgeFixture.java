@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 final class EdgeFixture implements AutoCloseable {
     static final Limits SMALL = new Limits(64 << 10, 256 << 10, 1_000, 1 << 20);
     /** Deadlines short enough to wait for. */
-    static final HttpOptions.Timeouts SHORT = new HttpOptions.Timeouts(2_000, 700, 500, 1_000, 400, 400, 1_000, 0, 20_000);
+    static final HttpOptions.Timeouts SHORT =
+            new HttpOptions.Timeouts(2_000, 700, 500, 1_000, 400, 400, 1_000, 0, 20_000);
 
     static final String SECRET = "0123456789abcdef";
     static final long HOLD_MS = 700;

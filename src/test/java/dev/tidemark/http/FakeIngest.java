@@ -1,6 +1,5 @@
 package dev.tidemark.http;
 
-import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -9,6 +8,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;

@@ -82,7 +82,7 @@ class LinkTest {
                     new LinkedShards.Ports(places, served, counted, holdMs, ClientMemory.unlimited(), Clock.system()));
             calls = shards.at(0, Calls.class);
             edge = fixture.newEdge(
-                    new Front.Options(places, secret, TRUST, holdMs, "http://" + name, true, shards),
+                    new Front.Options(places, secret, TRUST, holdMs, "http://" + name, true, shards, null),
                     EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT).forNodes("127.0.0.1", 0, false),
                     1 << 20,
                     100);

@@ -1,9 +1,9 @@
 package dev.tidemark.ingest;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -53,7 +53,8 @@ final class FakeKeeper implements Streams, Appends {
             int stripe,
             List<NewEvent> events,
             @Nullable ProducerRequest request,
-            @Nullable ExpectedEnd expectedEnd, WriterOrder order) {
+            @Nullable ExpectedEnd expectedEnd,
+            WriterOrder order) {
         lastRequest = request;
         if (failure != null) {
             return Future.failedFuture(failure);

@@ -1,6 +1,5 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.WriterOrder;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
@@ -14,6 +13,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
@@ -371,7 +371,8 @@ public final class KeeperWorld implements SealedChunks {
     private Future<Appends.Appended> append(
             int stripe, List<NewEvent> events, @Nullable ProducerRequest request, @Nullable ExpectedEnd end) {
         Promise<Appends.Appended> promise = Promise.promise();
-        keeper.stripe(stream, stripe).append(new PendingAppend(events, request, end, WriterOrder.ANY, clock.monotonicNs(), promise));
+        keeper.stripe(stream, stripe)
+                .append(new PendingAppend(events, request, end, WriterOrder.ANY, clock.monotonicNs(), promise));
         return promise.future();
     }
 

@@ -1,11 +1,11 @@
 package dev.tidemark.keeper;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
@@ -119,7 +119,12 @@ public final class SimulatedKeepers implements Keepers, Appends, SealedChunks {
 
     @Override
     public Future<Appended> append(
-            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd, WriterOrder order) {
+            LiveStream stream,
+            int stripe,
+            List<NewEvent> events,
+            ProducerRequest request,
+            ExpectedEnd expectedEnd,
+            WriterOrder order) {
         Promise<Appended> promise = Promise.promise();
         keeper.stripe((KeeperStream) stream, stripe)
                 .append(new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise));

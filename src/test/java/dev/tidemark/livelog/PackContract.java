@@ -148,7 +148,8 @@ public abstract class PackContract extends LiveLogContract {
     @Test
     void aPackKeepsAllThatIsStoredOfAnEvent() {
         RequestMark mark = new RequestMark(new BodyHash(3, -4), RequestIds.of(List.of(at(1), at(2))));
-        EventExtras extras = new EventExtras(new Producer("zürich", 2, 7), mark, List.of(new OrdinalRange(1, 4)));
+        EventExtras extras =
+                new EventExtras(new Producer("zürich", 2, 7), mark, List.of(new OrdinalRange(1, 4)), "n° 7");
         byte[] json = "{}".getBytes(StandardCharsets.UTF_8);
         List<Event> sent = List.of(
                 new Event(at(1), at(5), 5, at(1).ms(), false, ContentType.JSON, extras, json),

@@ -75,7 +75,10 @@ class GuidesIT {
     @Test
     void aStreamedAnswer() throws IOException {
         need(Program.CURL, Program.NODE);
-        follow("docs/streamed-answer.md");
+        String guide = Page.of("docs/streamed-answer.md").text();
+        reader.terminals().serve("tidemark serve");
+        reader.follow(guide.substring(guide.indexOf(AnswerGuideIT.OWN_CLIENT)));
+        follow("docs/durable-streams.md");
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,11 @@ final class Terminals implements AutoCloseable {
         stopServer();
         server = ServerProcess.of(folder.resolve("data"), inFolder("bash", "-c", "exec env " + command));
         server.awaitReady();
+    }
+
+    /** SIGKILL; returns when the server is gone. */
+    void killServer() {
+        Objects.requireNonNull(server).kill();
     }
 
     private void stopServer() {

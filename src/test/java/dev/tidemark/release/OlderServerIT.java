@@ -206,6 +206,11 @@ class OlderServerIT extends NewerFormatContract {
         }
     }
 
+    @Test
+    void placesWithStreamsOfTheDurableStreamsProtocolAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(DurableFormatIT.SAMPLE, "copy");
+    }
+
     boolean lacksPieces() {
         return format() < StoredFormat.PIECES;
     }

@@ -1,6 +1,5 @@
 package dev.tidemark.retention;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
@@ -10,6 +9,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.StreamRule;
@@ -110,7 +110,12 @@ final class LifeProcess implements RecordStore, Appends {
     /** An append takes its time to the keeper's event loop. */
     @Override
     public Future<Appended> append(
-            LiveStream stream, int stripe, List<NewEvent> events, ProducerRequest request, ExpectedEnd expectedEnd, WriterOrder order) {
+            LiveStream stream,
+            int stripe,
+            List<NewEvent> events,
+            ProducerRequest request,
+            ExpectedEnd expectedEnd,
+            WriterOrder order) {
         ExpectedEnd end = world.mutant == LifeSimulation.Mutant.FINISHES_WITHOUT_THE_EXPECTED_END ? null : expectedEnd;
         Supplier<Future<Appended>> append = () -> delay().compose(arrived -> stream.isDeleted()
                 ? Future.failedFuture(Problem.noStream(stream.name()))

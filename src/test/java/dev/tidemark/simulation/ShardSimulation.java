@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 final class ShardSimulation {
     private static final int STEPS = 110;
     /** Time in which a calm shard ends lifetimes, and finishes deletions. */
-    private static final long REST_MS = 25_000;
+    private static final long REST_MS = 28_000;
 
     private final World world;
     private final Plan plan;
@@ -39,6 +39,7 @@ final class ShardSimulation {
     private final Writers writers;
     private final Readers readers;
     private final Consumers consumers;
+    private final Sequences sequences;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -50,6 +51,7 @@ final class ShardSimulation {
         writers = new Writers(world, site, model);
         readers = new Readers(world, site);
         consumers = new Consumers(world, site, model);
+        sequences = new Sequences(world, site, model);
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -314,6 +316,11 @@ final class ShardSimulation {
             writers.repeat(stream);
         } else if (dice < 17) {
             writers.appendMany(streams());
+        } else if (dice < 31 && kind == StreamKind.EXPIRING && dice % 2 == 0) {
+            sequences.renew(stream);
+        } else if (dice < 31 && dice >= 25 && kind.arrivesInOrder()) {
+            appendStale(stream);
+            sequences.append(stream, writers.newEvent(stream));
         } else if (dice < 55) {
             writers.append(stream);
         } else if (dice < 58) {
@@ -326,6 +333,12 @@ final class ShardSimulation {
             follower(stream).follow(1 + world.random.nextInt(6_000));
         } else {
             var unused = consumers.use(stream);
+        }
+    }
+
+    private void appendStale(History stream) {
+        if (sequences.has(stream)) {
+            sequences.appendStale(stream, writers.newEvent(stream));
         }
     }
 
@@ -369,6 +382,7 @@ final class ShardSimulation {
         if (site.isInterim() && faults.isRedisWell() && !model.hasLostData()) {
             streams().forEach(consumers::list);
             streams().forEach(writers::repeat);
+            streams().forEach(this::appendStale);
             burst();
         }
     }
@@ -401,6 +415,7 @@ final class ShardSimulation {
             follower(stream).follow(60_000);
             // The ack_wait of held events begins anew when their group is loaded.
             consumers.list(stream);
+            appendStale(stream);
             // Some readers learn of a loss only with the next event.
             site.owner.await("an append", writers.append(stream));
         }

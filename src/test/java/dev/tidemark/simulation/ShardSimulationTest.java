@@ -37,6 +37,8 @@ class ShardSimulationTest {
                 "steps with a folder and a row",
                 "duplicates",
                 "duplicate parts",
+                "stale sequences",
+                "renewals",
                 "filtered reads",
                 "followed events",
                 "drained groups",

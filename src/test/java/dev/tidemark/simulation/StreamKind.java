@@ -10,11 +10,11 @@ enum StreamKind {
     /** Mostly stays young, and is often idle or empty. */
     QUIET(Map.of()),
     /** Soon outgrows the shared queue. */
-    LARGE(Map.of("roll", "hourly")),
+    LARGE(Map.of("roll", "hourly", "content_type", "application/json")),
     STRIPED(Map.of("stripes", 2)),
     WINDOWED(Map.of("acceptance_window", "1s")),
     AGING(Map.of("roll", "hourly", "archive_max_age", StreamKind.PRUNED_MS + "ms")),
-    EXPIRING(Map.of("expire_after", StreamKind.EXPIRES_MS + "ms")),
+    EXPIRING(Map.of("expire_after", StreamKind.EXPIRES_MS + "ms", "expire_from", "use")),
     FINISHING(Map.of("finish_after_idle", StreamKind.FINISHES_MS + "ms"));
 
     static final long PRUNED_MS = 3_600_000;

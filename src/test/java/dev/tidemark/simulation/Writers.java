@@ -159,6 +159,11 @@ final class Writers {
                 && stream.kind != StreamKind.EXPIRING;
     }
 
+    /** A new event, for a client that sends it in another way. */
+    History.Sent newEvent(History stream) {
+        return newRequest(stream, 1).events.get(0);
+    }
+
     /** Appends more events than a start loads, so that the next owner must read and fold from Redis. */
     Future<?> flood(History stream) {
         world.count("floods");

@@ -2,13 +2,11 @@ package dev.tidemark.cluster.init;
 
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.init.InitNote.State;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.shard.CopiedQueue;
-import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
 import dev.tidemark.tier.SideBySide;
@@ -17,14 +15,11 @@ import dev.tidemark.tier.TierContents;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,21 +36,12 @@ public final class ClusterInit {
     /** Number of looks at a source whose server removes objects meanwhile. */
     private static final int LOOKS_MAX = 5;
 
-    private static final long LARGE_BYTES = 1 << 20;
-    private static final int NAMES_MAX = 100;
-    private static final long PROGRESS_BYTES = 1L << 30;
-    private static final int PROGRESS_OBJECTS = 5_000;
-
     private final ObjectStore source;
     private final ObjectStore target;
     private final Options options;
-    private final Path scratch;
-    private final Consumer<String> progress;
+    private final TierMirror mirror;
 
     private CopiedQueue young = CopiedQueue.NONE;
-    private int copied;
-    private long copiedBytes;
-    private int removed;
 
     /**
      * The wishes of the operator.
@@ -87,13 +73,12 @@ public final class ClusterInit {
         this.source = source;
         this.target = target;
         this.options = options;
-        this.scratch = scratch;
-        this.progress = progress;
+        mirror = new TierMirror(source, target, options, scratch, progress);
     }
 
     /** @throws IOException if a store fails, or as {@link Refused}; another run goes on from there */
     public Outcome run() throws IOException {
-        InitNote before = noteOfTarget();
+        InitNote before = mirror.note();
         TierContents contents = look();
         checkSource(contents);
         checkTarget(before, contents);
@@ -109,9 +94,9 @@ public final class ClusterInit {
                 State.COPYING,
                 options.trustsStop(),
                 UUID.randomUUID().toString());
-        write(note);
+        mirror.write(note);
         Map<String, Stored> wanted = wanted(contents);
-        boolean hasAll = mirror(wanted, note);
+        boolean hasAll = mirror.run(wanted, note);
         if (goal != State.COPYING) {
             if (!hasAll
                     || !new TierContents(TierContents.claims(source), List.of())
@@ -120,30 +105,20 @@ public final class ClusterInit {
                 throw new Refused("a server has worked on " + options.source()
                         + " during this run; stop that server, and run this command again");
             }
-            checkCopy(wanted);
+            mirror.checkCopy(wanted);
             claimShards(contents.claim(), mark, ends);
-            markFormat();
-            checkStill(note);
-            write(note.in(goal));
+            mirror.markFormat();
+            mirror.checkStill(note);
+            mirror.write(note.in(goal));
         }
         long streams = young.streams()
                 + contents.streams().stream()
                         .filter(stream -> !stream.record().id().name().isHidden())
                         .count();
-        return new Outcome(goal, (int) streams, copied, copiedBytes, removed);
+        return mirror.outcome(goal, (int) streams);
     }
 
     // ---- before anything is written
-
-    /** The note of earlier runs; null if there is none. */
-    private @Nullable InitNote noteOfTarget() throws IOException {
-        List<Stored> claims = withoutMarks("cluster/");
-        if (claims.stream().anyMatch(claim -> !claim.name().equals(InitNote.NAME))) {
-            throw new Refused("tier.url: a cluster has used this tier already, and nothing can be added to it;"
-                    + " copy to an empty tier.url, for a cluster with an empty Redis");
-        }
-        return claims.isEmpty() ? null : InitNote.read(target, claims.get(0));
-    }
 
     private TierContents look() throws IOException {
         for (int looks = 1; ; looks++) {
@@ -155,7 +130,7 @@ public final class ClusterInit {
                 TierContents contents = TierContents.of(source);
                 if (contents.streams().stream()
                         .anyMatch(held -> held.record().id().name().isShared())) {
-                    young = CopiedQueue.of(source, file());
+                    young = CopiedQueue.of(source, mirror.file());
                 }
                 return contents;
             } catch (Refused | ObjectStore.Refused e) {
@@ -174,55 +149,28 @@ public final class ClusterInit {
                     + (contents.streams().isEmpty()
                             ? " has no tier; allowed is the tier.url of a single server that has run with it"
                             : " is a backup, which doesn't tell where its streams end. Use the server's tier.url, or"
-                                    + " restore the backup and run a server with a tier.url on it"));
+                                    + " restore the backup with `tidemark cluster restore`"));
         }
         List<StreamRecord> records = Stream.concat(
                         contents.streams().stream().map(TierContents.Held::record), young.adopted().stream())
                 .filter(record -> !record.id().name().isShared())
                 .toList();
-        refuse(
+        TierMirror.refuse(
                 records,
                 record -> record.id().generation().isAdopted(),
                 "a cluster has no adopted streams; export and delete these first: ");
-        refuse(
+        TierMirror.refuse(
                 records,
                 record -> record.settings().containsKey(Setting.SPREAD)
                         || record.id().name().isShared(),
                 "streams of a newer format can't be copied: ");
     }
 
-    private static void refuse(List<StreamRecord> records, Predicate<StreamRecord> unfit, String why) throws Refused {
-        List<String> names = records.stream()
-                .filter(unfit)
-                .map(record -> record.id().name().value())
-                .distinct()
-                .toList();
-        if (!names.isEmpty()) {
-            int shown = Math.min(NAMES_MAX, names.size());
-            throw new Refused(why
-                    + String.join(", ", names.subList(0, shown))
-                    + (shown == names.size() ? "" : ", and " + (names.size() - shown) + " more"));
-        }
-    }
-
     private void checkTarget(@Nullable InitNote before, TierContents contents) throws IOException {
-        if (before == null) {
-            for (String used : List.of("owner/", "s/", "shard-")) {
-                List<Stored> found = target.list(used);
-                if (!found.isEmpty()) {
-                    throw new Refused("tier.url isn't empty: it has "
-                            + found.get(0).name() + "; the cluster needs a tier.url of its own");
-                }
-            }
-        } else if (!before.source().equals(options.source())) {
-            throw new Refused("tier.url has a copy of " + before.source()
-                    + "; go on with that --from, or copy to an empty tier.url");
-        } else if (!goesOnFrom(before.claim(), contents.claims())) {
+        mirror.checkTarget(before);
+        if (before != null && !goesOnFrom(before.claim(), contents.claims())) {
             throw new Refused("tier.url has a copy of another tier, which was at " + before.source()
                     + " before; copy to an empty tier.url");
-        } else if (!before.cluster().equals(options.cluster()) || before.shards() != options.shards()) {
-            throw new Refused("tier.url has a copy for the cluster '" + before.cluster() + "' with " + before.shards()
-                    + " shards; use that cluster.name and cluster.shards, or an empty tier.url");
         }
     }
 
@@ -258,8 +206,8 @@ public final class ClusterInit {
         Map<String, Stored> wanted = new TreeMap<>();
         for (TierContents.Held stream : contents.streams()) {
             shardsOf(stream.record().id())
-                    .forEach(shard ->
-                            stream.objects().forEach(object -> wanted.put(folder(shard) + object.name(), object)));
+                    .forEach(shard -> stream.objects()
+                            .forEach(object -> wanted.put(TierMirror.folder(shard) + object.name(), object)));
         }
         return wanted;
     }
@@ -271,69 +219,7 @@ public final class ClusterInit {
                 : IntStream.of(Shards.home(stream.name(), options.shards()));
     }
 
-    private static String folder(int shard) {
-        return LocalShards.folder(shard) + "/";
-    }
-
-    /** Removes what doesn't count any more, and copies what is missing. False if the server has removed some of that meanwhile. */
-    private boolean mirror(Map<String, Stored> wanted, InitNote note) throws IOException {
-        List<Stored> there = withoutMarks("shard-");
-        checkStill(note);
-        List<Stored> needless = there.stream()
-                .filter(object -> !wanted.containsKey(object.name()))
-                .toList();
-        SideBySide.run(
-                target,
-                needless,
-                object -> {
-                    target.delete(object.name());
-                    return object;
-                },
-                object -> removed += object.name().contains("/s/") ? 1 : 0);
-        List<Map.Entry<String, Stored>> missing = missing(wanted, there);
-        SideBySide.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
-            if (bytes >= 0) {
-                boolean passes = (copiedBytes + bytes) / PROGRESS_BYTES > copiedBytes / PROGRESS_BYTES;
-                copied++;
-                copiedBytes += bytes;
-                if (passes || copied % PROGRESS_OBJECTS == 0) {
-                    progress.accept(copied + " of " + missing.size() + " objects are copied");
-                }
-            }
-        });
-        return copied == missing.size();
-    }
-
-    private static List<Map.Entry<String, Stored>> missing(Map<String, Stored> wanted, List<Stored> listing) {
-        Set<Stored> there = new HashSet<>(listing);
-        return wanted.entrySet().stream()
-                .filter(one ->
-                        !there.contains(new Stored(one.getKey(), one.getValue().bytes())))
-                .toList();
-    }
-
-    /** Gives the number of bytes; -1 if the object has left the source. */
-    private long copy(Map.Entry<String, Stored> one) throws IOException {
-        Stored object = one.getValue();
-        try {
-            target.copy(source, object, one.getKey(), file());
-            return object.bytes();
-        } catch (IOException e) {
-            if (source.list(object.name()).contains(object)) {
-                throw e;
-            }
-            return -1;
-        }
-    }
-
     // ---- the end
-
-    private void checkCopy(Map<String, Stored> wanted) throws IOException {
-        List<Stored> there = withoutMarks("shard-");
-        if (there.size() != wanted.size() || !missing(wanted, there).isEmpty()) {
-            throw new IOException("tier.url doesn't list exactly what was copied there");
-        }
-    }
 
     /** A claim without a mark makes the shard's first owner announce a possible loss. */
     private void claimShards(String claim, @Nullable StopMark mark, Map<StreamId, ArchiveCount> ends)
@@ -347,41 +233,9 @@ public final class ClusterInit {
                     String text = mark == null
                             ? "{}\n"
                             : StopMark.of(own, mark.reservation()).format();
-                    target.putText(folder(shard) + claim, text, file());
+                    target.putText(TierMirror.folder(shard) + claim, text, mirror.file());
                     return shard;
                 },
                 shard -> {});
-    }
-
-    /** Keeps out the nodes that can't read what was copied. The mark of the whole tier proves those of the shards. */
-    private void markFormat() throws IOException {
-        int format = FormatMark.of(source);
-        if (format > FormatMark.of(target)) {
-            for (int shard = 0; shard < options.shards(); shard++) {
-                FormatMark.write(target, folder(shard), format, file());
-            }
-            FormatMark.write(target, format, file());
-        }
-    }
-
-    private List<Stored> withoutMarks(String prefix) throws IOException {
-        return target.list(prefix).stream()
-                .filter(object -> !FormatMark.isMark(object.name()))
-                .toList();
-    }
-
-    /** Refuses to go on if a node or another run has begun. */
-    private void checkStill(InitNote note) throws IOException {
-        if (!note.equals(noteOfTarget())) {
-            throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
-        }
-    }
-
-    private void write(InitNote note) throws IOException {
-        target.putText(InitNote.NAME, note.format(), file());
-    }
-
-    private Path file() {
-        return scratch.resolve(UUID.randomUUID() + ".part");
     }
 }

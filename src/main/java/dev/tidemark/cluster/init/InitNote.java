@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Tells that a cluster's tier is a copy of a single server's, and that no node has used it yet. The first node removes the note. It has the
+ * Tells that a cluster's tier is a copy of a single server's or of a backup, and that no node has used it yet. The first node removes the note. It has the
  * place and the fields of another cluster's claim, so a release that knows no such notes stays away:
  *
  * <pre>
@@ -18,7 +18,7 @@ import java.util.List;
  * </pre>
  *
  * @param source URL of the single server's tier
- * @param claim the source's newest claim when it was copied
+ * @param claim the source's newest claim when it was copied; empty for a backup
  * @param cluster {@code cluster.name}
  * @param shards {@code cluster.shards}
  * @param trustsStop true if nodes needn't reach the source
@@ -76,6 +76,10 @@ public record InitNote(
                 + "\n";
     }
 
+    public boolean isOfBackup() {
+        return claim.isEmpty();
+    }
+
     InitNote in(State next) {
         return new InitNote(source, claim, cluster, shards, next, trustsStop, run);
     }
@@ -90,6 +94,13 @@ public record InitNote(
         if (!cluster.equals(nodesCluster) || shards != nodesShards) {
             throw new IllegalStateException("the tier was copied for the cluster '" + cluster + "' with " + shards
                     + " shards; use that cluster.name and cluster.shards, or copy to another tier.url");
+        }
+        if (isOfBackup()) {
+            if (state == State.COPYING) {
+                throw new IllegalStateException(
+                        "the restore isn't finished; run `tidemark cluster restore '" + source + "'` again");
+            }
+            return;
         }
         if (state == State.COPYING) {
             throw new IllegalStateException(

@@ -1,11 +1,11 @@
 package dev.tidemark.event.settings;
 
 import dev.tidemark.event.ContentType;
-import java.util.function.Function;
-import java.time.Instant;
-import dev.tidemark.event.time.TimeText;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.TimeText;
+import java.time.Instant;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -205,7 +205,7 @@ public enum Setting {
         }
         return switch (form) {
             case COUNT, CHOICE, MEDIA_TYPE -> value;
- case TIME -> Instant.ofEpochMilli((Long) value).toString();
+            case TIME -> Instant.ofEpochMilli((Long) value).toString();
             case DURATION -> Units.formatDuration((Long) value);
             case SIZE -> Units.formatSize((Long) value);
         };

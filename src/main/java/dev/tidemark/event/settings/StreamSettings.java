@@ -1,6 +1,5 @@
 package dev.tidemark.event.settings;
 
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Problem;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a stream, checked against each other.

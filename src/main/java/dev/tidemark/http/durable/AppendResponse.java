@@ -1,16 +1,17 @@
 package dev.tidemark.http.durable;
 
-import dev.tidemark.ingest.AppendResult;
-import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.stream.LiveStream;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.RequestHeader;
+import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.Reads;
-import dev.tidemark.http.exchange.RequestHeader;
+import dev.tidemark.stream.LiveStream;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /** Responds to an append, with the statuses and headers that the protocol has for producers and for closed streams. */
 record AppendResponse(Exchange exchange, LiveStream stream, Reads reads, ProducerHeaders producer) {
 

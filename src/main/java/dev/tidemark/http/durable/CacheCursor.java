@@ -1,8 +1,9 @@
 package dev.tidemark.http.durable;
 
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
 /** The protocol's {@code Stream-Cursor}: a number that makes the URL of a client's next live read differ, so that no cache answers it. */
 final class CacheCursor {
     private static final long EPOCH_MS = Instant.parse("2024-10-09T00:00:00Z").toEpochMilli();

@@ -1,18 +1,18 @@
 package dev.tidemark.http.durable;
 
-import java.util.function.Consumer;
-import dev.tidemark.http.exchange.Exchange;
-import io.vertx.core.Future;
 import dev.tidemark.event.Limits;
-import dev.tidemark.runtime.MemoryUse;
-import io.vertx.core.MultiMap;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
-import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
+import java.util.function.Consumer;
 
 /** One response with the data after a reader's offset, up to the stream's end, an obstacle or a size. Used on the connection's event loop. */
 final class CatchUp {
@@ -36,9 +36,11 @@ final class CatchUp {
 
     /** Reads the data, and hands it to {@code then}. A read that can't move is refused here. */
     static void read(Exchange exchange, Reads reads, Reader reader, Consumer<CatchUp> then) {
-        ReadRequest request = new ReadRequest(reader.after(), null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        ReadRequest request =
+                new ReadRequest(reader.after(), null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
         exchange.on(
-                reads.scan(reader.stream.name(), request).recover(failure -> Future.failedFuture(Reader.inProtocol(failure))),
+                reads.scan(reader.stream.name(), request)
+                        .recover(failure -> Future.failedFuture(Reader.inProtocol(failure))),
                 scan -> new CatchUp(exchange, reader).next(scan, then));
     }
 
@@ -93,13 +95,15 @@ final class CatchUp {
         if (!exchange.peer.intake.admitsResponse(data.length())) {
             throw exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES);
         }
-        String tag = "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "") + "\"";
+        String tag =
+                "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "") + "\"";
         writePlace().set(HttpHeaders.ETAG, tag);
         String known = RequestHeader.joined(exchange.request.headers(), RequestHeader.IF_NONE_MATCH);
         if (known != null && known.contains(tag)) {
             exchange.unchanged(DurableRoutes.REVALIDATE);
         } else {
-            exchange.document(200, reader.type, DurableRoutes.REVALIDATE, data.end().buffer());
+            exchange.document(
+                    200, reader.type, DurableRoutes.REVALIDATE, data.end().buffer());
         }
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.http.json.JsonOut;
+
 /** The payloads of some events as the protocol delivers them: as one JSON array, or byte after byte. */
 final class Data {
     private final boolean isJson;

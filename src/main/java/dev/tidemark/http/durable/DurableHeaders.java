@@ -1,19 +1,19 @@
 package dev.tidemark.http.durable;
 
-import dev.tidemark.ingest.DurableWrites;
-import dev.tidemark.http.exchange.Exchange;
-import java.time.Instant;
-import io.vertx.core.MultiMap;
-import org.jspecify.annotations.Nullable;
-import java.util.regex.Pattern;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
-import dev.tidemark.event.time.TimeText;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.event.WriterOrder;
-import java.time.format.DateTimeParseException;
-import java.time.OffsetDateTime;
+import dev.tidemark.event.time.TimeText;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.ingest.DurableWrites;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** The headers of the protocol: their names, and the forms of their values. */
 public final class DurableHeaders {
@@ -21,9 +21,10 @@ public final class DurableHeaders {
     public static final String ALLOWED = "Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed";
 
     /** The headers that such pages may read. */
-    public static final String EXPOSED = "Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, Stream-Closed, Stream-TTL,"
-            + " Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, Producer-Seq, Producer-Expected-Seq,"
-            + " Producer-Received-Seq, Tidemark-Resume-Offset, ETag, Location, Retry-After";
+    public static final String EXPOSED =
+            "Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, Stream-Closed, Stream-TTL,"
+                    + " Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, Producer-Seq, Producer-Expected-Seq,"
+                    + " Producer-Received-Seq, Tidemark-Resume-Offset, ETag, Location, Retry-After";
 
     static final CharSequence NEXT_OFFSET = HttpHeaders.createOptimized("Stream-Next-Offset");
     static final CharSequence CURSOR = HttpHeaders.createOptimized("Stream-Cursor");
@@ -56,7 +57,8 @@ public final class DurableHeaders {
         if (ttl != null && expiresAt != null) {
             throw Problem.badParameter(TTL, "headers " + TTL + " and " + EXPIRES_AT + " don't go together");
         }
-        return new DurableWrites.Lifetime(ttl == null ? Units.NONE : ttlMs(ttl), expiresAt == null ? Units.NONE : timeMs(expiresAt));
+        return new DurableWrites.Lifetime(
+                ttl == null ? Units.NONE : ttlMs(ttl), expiresAt == null ? Units.NONE : timeMs(expiresAt));
     }
 
     private static long ttlMs(String ttl) {
@@ -76,7 +78,8 @@ public final class DurableHeaders {
         } catch (DateTimeParseException | Problem wrong) {
             throw Problem.badParameter(
                             EXPIRES_AT,
-                            "header " + EXPIRES_AT + " is '" + Problem.quote(expiresAt) + "'; allowed is RFC 3339, such as 2030-01-31T12:00:00Z")
+                            "header " + EXPIRES_AT + " is '" + Problem.quote(expiresAt)
+                                    + "'; allowed is RFC 3339, such as 2030-01-31T12:00:00Z")
                     .causedBy(wrong);
         }
     }
@@ -97,7 +100,8 @@ public final class DurableHeaders {
         if (sequence != null && (sequence.isEmpty() || sequence.length() > WriterOrder.SEQUENCE_BYTES_MAX)) {
             throw Problem.badParameter(
                     SEQ.toString(),
-                    "header " + SEQ + " has " + sequence.length() + " bytes; allowed are 1 to " + WriterOrder.SEQUENCE_BYTES_MAX);
+                    "header " + SEQ + " has " + sequence.length() + " bytes; allowed are 1 to "
+                            + WriterOrder.SEQUENCE_BYTES_MAX);
         }
         return sequence;
     }

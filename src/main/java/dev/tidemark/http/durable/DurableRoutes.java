@@ -1,29 +1,29 @@
 package dev.tidemark.http.durable;
 
-import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
-import java.util.function.Consumer;
-import dev.tidemark.ingest.DurableRequest;
-import dev.tidemark.ingest.DurableWrites;
-import dev.tidemark.http.exchange.Exchange;
-import io.vertx.core.Future;
-import dev.tidemark.http.exchange.HttpFigures;
-import dev.tidemark.ingest.Ingest;
 import dev.tidemark.event.Limits;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.http.Parameters;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.Parameters;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.RequestHeader;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.DurableRequest;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.Reads;
-import dev.tidemark.http.exchange.RequestHeader;
-import dev.tidemark.access.Right;
-import dev.tidemark.event.id.StreamName;
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
-import java.util.function.Supplier;
+import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The requests of the protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
 public final class DurableRoutes {
@@ -31,7 +31,8 @@ public final class DurableRoutes {
     static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
 
     private static final List<String> PARAMETERS = List.of("offset", "live", "cursor", "on_gap");
-    private static final List<String> FORK_HEADERS = List.of("Stream-Forked-From", "Stream-Fork-Offset", "Stream-Fork-Sub-Offset");
+    private static final List<String> FORK_HEADERS =
+            List.of("Stream-Forked-From", "Stream-Fork-Offset", "Stream-Fork-Sub-Offset");
     private static final String SUBSCRIPTIONS = "__ds/";
     private static final String SSE = "sse";
     private static final String NOW = "now";
@@ -73,7 +74,8 @@ public final class DurableRoutes {
         StreamName name = exchange.permitted(needed);
         if (name.value().startsWith(SUBSCRIPTIONS)) {
             // The protocol's client repeats a 501 for ever.
-            throw Problem.badRequest("the protocol's subscriptions (" + SUBSCRIPTIONS + ") aren't supported; use a consumer group");
+            throw Problem.badRequest(
+                    "the protocol's subscriptions (" + SUBSCRIPTIONS + ") aren't supported; use a consumer group");
         }
         return name;
     }
@@ -87,11 +89,13 @@ public final class DurableRoutes {
         exchange.body.collect(
                 "limits.body_bytes",
                 limits.bodyBytesMax(),
-                (body, share) -> then.accept(new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
+                (body, share) -> then.accept(
+                        new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
     }
 
     /** Runs a write, and gives the body's memory back before {@code then}, whatever the outcome is. */
-    private static <T> void write(Exchange exchange, Supplier<Future<T>> write, Consumer<T> then, Consumer<Throwable> otherwise) {
+    private static <T> void write(
+            Exchange exchange, Supplier<Future<T>> write, Consumer<T> then, Consumer<Throwable> otherwise) {
         Future<T> written;
         try {
             written = write.get();
@@ -118,17 +122,21 @@ public final class DurableRoutes {
     private void create(Exchange exchange, StreamName name) {
         for (String header : FORK_HEADERS) {
             if (exchange.request.headers().contains(header)) {
-                throw Problem.badParameter(header, "forks (" + header + ") aren't supported; read the stream, and write a new one");
+                throw Problem.badParameter(
+                        header, "forks (" + header + ") aren't supported; read the stream, and write a new one");
             }
         }
-        DurableWrites.Lifetime lifetime =
-                DurableHeaders.lifetime(exchange.onlyHeader(DurableHeaders.TTL), exchange.onlyHeader(DurableHeaders.EXPIRES_AT));
+        DurableWrites.Lifetime lifetime = DurableHeaders.lifetime(
+                exchange.onlyHeader(DurableHeaders.TTL), exchange.onlyHeader(DurableHeaders.EXPIRES_AT));
         boolean byManager = exchange.caller().mayManage(name);
-        withBody(exchange, name, request -> write(
+        withBody(
                 exchange,
-                () -> ingest.durable(name).create(request, lifetime, byManager),
-                there -> created(exchange, there, request),
-                exchange::refuse));
+                name,
+                request -> write(
+                        exchange,
+                        () -> ingest.durable(name).create(request, lifetime, byManager),
+                        there -> created(exchange, there, request),
+                        exchange::refuse));
     }
 
     private void created(Exchange exchange, Streams.Created there, DurableRequest request) {
@@ -154,20 +162,26 @@ public final class DurableRoutes {
         String sequence = DurableHeaders.sequence(exchange);
         withBody(exchange, name, request -> {
             long beganNs = exchange.nowNs();
-            Future<LiveStream> found = Future.succeededFuture().compose(now -> ingest.durable(name).find(name));
+            Future<LiveStream> found =
+                    Future.succeededFuture().compose(now -> ingest.durable(name).find(name));
             exchange.on(found.onFailure(failure -> exchange.later(exchange.body::release)), stream -> {
                 AppendResponse response = new AppendResponse(exchange, stream, reads, producer);
                 Consumer<AppendResult> stored = result -> {
                     figures.liveAcks.add(exchange.nowNs() - beganNs);
                     response.stored(result);
                 };
-                write(exchange, () -> ingest.durable(name).append(stream, request, producer, sequence), stored, response::failed);
+                write(
+                        exchange,
+                        () -> ingest.durable(name).append(stream, request, producer, sequence),
+                        stored,
+                        response::failed);
             });
         });
     }
 
     private void delete(Exchange exchange, StreamName name) {
-        exchange.on(ingest.durable(name).find(name).compose(stream -> ingest.delete(name)), left -> exchange.empty(204));
+        exchange.on(
+                ingest.durable(name).find(name).compose(stream -> ingest.delete(name)), left -> exchange.empty(204));
     }
 
     // ---- reads
@@ -188,15 +202,18 @@ public final class DurableRoutes {
         Parameters parameters = Parameters.among(exchange.target.query(), PARAMETERS);
         String offset = parameters.text("offset");
         String mode = parameters.choice("live", "", "long-poll", SSE);
-        boolean passesGaps = parameters.choice("on_gap", "fail", "fail", "continue").equals("continue");
+        boolean passesGaps =
+                parameters.choice("on_gap", "fail", "fail", "continue").equals("continue");
         if (offset == null && !mode.isEmpty()) {
-            throw Problem.badParameter("offset", "a live read needs an offset; allowed are -1, now, and a Stream-Next-Offset");
+            throw Problem.badParameter(
+                    "offset", "a live read needs an offset; allowed are -1, now, and a Stream-Next-Offset");
         }
         Offset start = offset == null || offset.equals("-1") || offset.equals(NOW) ? null : Offset.parse(offset);
         // A stream may be a web page, and browsers must run nothing in it.
         exchange.response.headers().set("content-security-policy", "default-src 'none'; sandbox");
         DurableWrites writes = ingest.durable(name);
-        Consumer<Reader> begin = reader -> begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes));
+        Consumer<Reader> begin =
+                reader -> begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes));
         exchange.on(writes.find(name).compose(stream -> writes.renew(stream).map(stream)), stream -> {
             if (!NOW.equals(offset)) {
                 begin.accept(new Reader(stream, start, passesGaps));

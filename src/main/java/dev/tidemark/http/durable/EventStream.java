@@ -1,16 +1,16 @@
 package dev.tidemark.http.durable;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.http.exchange.Accept;
+import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.http.json.JsonOut;
 import java.util.List;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code live=sse}: data events, each followed by a control event with the reader's offset. The head of the response goes out with the first
@@ -103,7 +103,8 @@ final class EventStream extends LiveRead {
             JsonOut bytes = data.end();
             ServerSent.data(isText, bytes.array(), bytes.length(), out);
         }
-        out.ascii("event: control\ndata:{\"streamNextOffset\":\"").ascii(reader.offset().toString());
+        out.ascii("event: control\ndata:{\"streamNextOffset\":\"")
+                .ascii(reader.offset().toString());
         if (reader.isClosed()) {
             out.ascii("\",\"upToDate\":true,\"streamClosed\":true}\n\n");
         } else {

@@ -1,24 +1,24 @@
 package dev.tidemark.http.durable;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.access.Right;
 import dev.tidemark.event.id.Cursor;
-import dev.tidemark.ingest.DurableWrites;
-import dev.tidemark.http.exchange.Exchange;
-import io.vertx.core.Future;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.http.exchange.ProblemJson;
-import dev.tidemark.read.Reads;
-import dev.tidemark.access.Right;
-import dev.tidemark.read.Seam;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import io.vertx.core.Future;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read that waits for events with a subscription, for a limited time. Meanwhile it counts for the client's limit, needs the right to read,
@@ -62,11 +62,14 @@ abstract class LiveRead implements Subscriber {
         all.add(this, client);
         untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
         exchange.onAbandoned(() -> leave(Closed.CLIENT));
-        // A client that is killed looks like one that has only closed its sending side. Netty tells of that outside the context.
+        // A client that is killed looks like one that has only closed its sending side. Netty tells of that outside the
+        // context.
         exchange.onInputEnd = () -> exchange.later(() -> endFor(Closed.CLIENT));
         String after = Objects.requireNonNullElse(reader.after(), "earliest");
         subscription = reads.subscribe(
-                reader.stream.name(), new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE), this);
+                reader.stream.name(),
+                new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE),
+                this);
     }
 
     /** Ends the subscription. False if it had ended before. */

@@ -1,14 +1,15 @@
 package dev.tidemark.http.durable;
 
 import dev.tidemark.edge.ClientLimits;
-import dev.tidemark.runtime.Clock;
-import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.runtime.Clock;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import dev.tidemark.event.id.Problem;
 import java.util.Set;
+
 /** The long polls and event streams of one event loop, which owns this object. */
 public final class LiveReads {
     /** Readers have their turn with one in so many ticks, so that thousands of waiting ones cost little. */

@@ -1,12 +1,12 @@
 package dev.tidemark.http.durable;
 
-import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.Finish;
-import dev.tidemark.event.id.Gap;
-import java.util.List;
-import dev.tidemark.event.id.Position;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.http.follow.FollowFigures.Closed;
+import java.util.List;
 
 /** {@code live=long-poll}: a read that waits if it finds nothing. The subscription only ends the wait, and a second read makes the response. */
 final class LongPoll extends LiveRead {

@@ -3,9 +3,10 @@ package dev.tidemark.http.durable;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A reader's place in a stream: the cursor of the last event that it has.
  *
@@ -35,10 +36,14 @@ record Offset(Cursor cursor, @Nullable Position told) {
         int separator = text.indexOf(SEPARATOR);
         Cursor cursor = Cursor.parseOrNull(separator < 0 ? text : text.substring(0, separator));
         Cursor told = separator < 0 ? cursor : Cursor.parseOrNull(text.substring(separator + 1));
-        if (cursor == null || told == null || !cursor.floors().isEmpty() || !told.generation().equals(cursor.generation())) {
+        if (cursor == null
+                || told == null
+                || !cursor.floors().isEmpty()
+                || !told.generation().equals(cursor.generation())) {
             throw Problem.badParameter(
                     "offset",
-                    "offset '" + Problem.quote(text) + "' is malformed; allowed are -1, now, and a Stream-Next-Offset of this stream");
+                    "offset '" + Problem.quote(text)
+                            + "' is malformed; allowed are -1, now, and a Stream-Next-Offset of this stream");
         }
         return new Offset(cursor, separator < 0 ? null : told.position());
     }
@@ -49,7 +54,8 @@ record Offset(Cursor cursor, @Nullable Position told) {
 
     /** The place of the same reader after a later event. */
     Offset movedTo(Position position) {
-        return new Offset(new Cursor(cursor.generation(), position), told != null && told.isAfter(position) ? told : null);
+        return new Offset(
+                new Cursor(cursor.generation(), position), told != null && told.isAfter(position) ? told : null);
     }
 
     /** True if the reader was told of this gap. The texts are compared, because they round a position that no id can have. */

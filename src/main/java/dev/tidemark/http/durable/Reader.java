@@ -1,18 +1,19 @@
 package dev.tidemark.http.durable;
 
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.ContentType;
-import dev.tidemark.ingest.DurableWrites;
-import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import org.jspecify.annotations.Nullable;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.ingest.DurableWrites;
+import dev.tidemark.stream.LiveStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * One reader's way through a stream. Turns events into the protocol's data, and stops where the protocol has no word for what comes: at a
  * gap, or at an event that doesn't fit a JSON array. Used on the connection's event loop.
@@ -46,7 +47,8 @@ final class Reader {
         if (start != null && !start.cursor().generation().equals(generation)) {
             throw new Problem(
                     Problem.Kind.GENERATION_CHANGED,
-                    "the offset is one of another stream, or of an earlier stream '" + stream.name() + "'; begin again at -1");
+                    "the offset is one of another stream, or of an earlier stream '" + stream.name()
+                            + "'; begin again at -1");
         }
         this.stream = stream;
         this.passesGaps = passesGaps;
@@ -134,8 +136,9 @@ final class Reader {
         if (obstacle == null && !closed && stopsAt(gap)) {
             Problem problem = new Problem(
                             Problem.Kind.EXPIRED,
-                            "events of stream '" + stream.name() + "' are missing after this offset (" + gap.reason().text()
-                                    + "); go on at " + DurableHeaders.RESUME_OFFSET + ", or read with on_gap=continue")
+                            "events of stream '" + stream.name() + "' are missing after this offset ("
+                                    + gap.reason().text() + "); go on at " + DurableHeaders.RESUME_OFFSET
+                                    + ", or read with on_gap=continue")
                     .with("reason", gap.reason().text());
             obstacle = new Obstacle(problem, Offset.passing(stream.id().generation(), offset.position(), gap));
         }

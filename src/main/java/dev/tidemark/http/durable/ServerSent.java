@@ -1,9 +1,10 @@
 package dev.tidemark.http.durable;
 
-import java.util.Arrays;
-import java.util.Base64;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.http.json.JsonOut;
+import java.util.Arrays;
+import java.util.Base64;
+
 /** Writes the data events of an event stream. No data can end its event, or begin another one. */
 final class ServerSent {
     private ServerSent() {}
@@ -25,7 +26,9 @@ final class ServerSent {
         int from = 0;
         while (from <= length) {
             int end = ByteScan.either((byte) '\r', (byte) '\n', text, from, length);
-            to.ascii(from < end && text[from] == ' ' ? "data: " : "data:").raw(text, from, end - from).ascii("\n");
+            to.ascii(from < end && text[from] == ' ' ? "data: " : "data:")
+                    .raw(text, from, end - from)
+                    .ascii("\n");
             from = end + (end + 1 < length && text[end] == '\r' && text[end + 1] == '\n' ? 2 : 1);
         }
     }

@@ -1,17 +1,18 @@
 package dev.tidemark.http.durable;
 
 import dev.tidemark.event.Finish;
-import io.vertx.core.Future;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Generation;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import io.vertx.core.MultiMap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
-import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.read.View;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
+import java.util.List;
+
 /**
  * The end of a stream, as the protocol names it.
  *
@@ -38,7 +39,8 @@ record Tail(Offset offset, boolean closed) {
             boolean isFinish = Finish.atEnd(events) != null;
             boolean closed = afterFinish || isFinish;
             if (!events.isEmpty() && !isFinish) {
-                return Future.succeededFuture(new Tail(Offset.at(generation, events.get(events.size() - 1).last()), closed));
+                return Future.succeededFuture(new Tail(
+                        Offset.at(generation, events.get(events.size() - 1).last()), closed));
             }
             return page.end()
                     ? Future.succeededFuture(new Tail(Offset.at(generation, Position.ZERO), closed))
@@ -47,7 +49,8 @@ record Tail(Offset offset, boolean closed) {
     }
 
     static Problem unreachable(LiveStream stream) {
-        return new Problem(Problem.Kind.UNAVAILABLE, "a part of stream '" + stream.name() + "' is unreachable; try again");
+        return new Problem(
+                Problem.Kind.UNAVAILABLE, "a part of stream '" + stream.name() + "' is unreachable; try again");
     }
 
     void write(MultiMap headers) {

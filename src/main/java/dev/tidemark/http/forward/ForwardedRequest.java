@@ -1,9 +1,9 @@
 package dev.tidemark.http.forward;
 
-import dev.tidemark.http.durable.DurableHeaders;
-import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.durable.DurableHeaders;
+import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -249,10 +249,13 @@ final class ForwardedRequest {
             forwardLater();
             return;
         }
-        if (exchange.target.isDurable() && answer.statusCode() == 404 && answer.getHeader(ForwardedHeaders.OWNER) == null) {
+        if (exchange.target.isDurable()
+                && answer.statusCode() == 404
+                && answer.getHeader(ForwardedHeaders.OWNER) == null) {
             refuse(Problem.unavailable(
                     Problem.Stored.NO,
-                    "the node with shard " + way.shard() + " is too old for the Durable Streams protocol; nothing was stored"));
+                    "the node with shard " + way.shard()
+                            + " is too old for the Durable Streams protocol; nothing was stored"));
             return;
         }
         releaseBody();

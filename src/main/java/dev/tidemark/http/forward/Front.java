@@ -1,6 +1,7 @@
 package dev.tidemark.http.forward;
 
 import dev.tidemark.access.Right;
+import dev.tidemark.backend.ClusterAdmin;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -44,6 +45,7 @@ public final class Front {
      * @param ownUrl address of this node for clients
      * @param forNodes true if this edge listens for other nodes, and not for clients
      * @param calls answers the links of other nodes; null if there are none
+     * @param admin null if the routes of the cluster are refused
      */
     public record Options(
             ShardMap shards,
@@ -52,9 +54,10 @@ public final class Front {
             long holdMs,
             String ownUrl,
             boolean forNodes,
-            @Nullable LinkedShards calls) {
+            @Nullable LinkedShards calls,
+            @Nullable ClusterAdmin admin) {
         public Options(ShardMap shards, String secret, NodeTrust trust, long holdMs, String ownUrl, boolean forNodes) {
-            this(shards, secret, trust, holdMs, ownUrl, forNodes, null);
+            this(shards, secret, trust, holdMs, ownUrl, forNodes, null, null);
         }
     }
 
@@ -65,6 +68,7 @@ public final class Front {
     private final NodeConnections nodes;
     private final ForwardedHeaders headers;
     private final LinkRoute links;
+    private final @Nullable AdminRoutes admin;
     private final Standstill standstill;
     private final int bodyBytesMax;
 
@@ -93,6 +97,7 @@ public final class Front {
         nodes = new NodeConnections(
                 vertx, shards, headers, options.trust(), http.timeouts().idleMs(), clock);
         links = new LinkRoute(options.calls());
+        admin = options.admin() == null ? null : new AdminRoutes(options.admin(), nodes, options.forNodes());
         standstill = new Standstill(vertx, clock);
         bodyBytesMax = http.limits().bodyBytesMax();
     }
@@ -104,6 +109,9 @@ public final class Front {
             if (links.takes(exchange)) {
                 return true;
             }
+        }
+        if (admin != null && admin.takes(exchange)) {
+            return true;
         }
         if (StreamList.isAt(exchange.target.path()) && exchange.onlyReads()) {
             return takesList(exchange);

@@ -1,11 +1,11 @@
 package dev.tidemark.keeper.append;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -76,7 +76,7 @@ public final class EventNumbering {
         }
         nextOrdinal = opened.lastOrdinal + 1;
         sequence = opened.sequence;
- packed = opened.packed;
+        packed = opened.packed;
         packedStored = packed;
         if (!opened.lost.equals(Position.ZERO)) {
             // The loss takes an ordinal that no event will have.
@@ -151,7 +151,7 @@ public final class EventNumbering {
     /** Notes that the live log has an append. */
     public void stored(PendingAppend append) {
         packedStored = append.entries.packedAfter();
- sequence = WriterOrder.higher(sequence, append.order.sequence());
+        sequence = WriterOrder.higher(sequence, append.order.sequence());
     }
 
     /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */

@@ -1,6 +1,5 @@
 package dev.tidemark.keeper.append;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
@@ -9,6 +8,7 @@ import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.RequestMark;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -79,7 +79,7 @@ public final class PendingAppend {
         this.request = request;
         this.expectedEnd = expectedEnd;
         this.order = order;
- this.sinceNs = sinceNs;
+        this.sinceNs = sinceNs;
         this.promise = promise;
         long sum = 0;
         for (NewEvent event : events) {
@@ -136,7 +136,8 @@ public final class PendingAppend {
     private static void mark(List<Event> fresh, ProducerRequest of) {
         Event first = fresh.get(0);
         RequestIds ids = RequestIds.of(fresh.stream().map(Event::id).toList());
-        EventExtras extras = new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided(), first.sequence());
+        EventExtras extras =
+                new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided(), first.sequence());
         fresh.set(
                 0,
                 new Event(

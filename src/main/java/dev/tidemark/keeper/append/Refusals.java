@@ -67,10 +67,11 @@ public final class Refusals {
     /** @param oldest the lowest number that is remembered */
     static Problem expired(Producer producer, long oldest, long newest) {
         String detail = newest - oldest + 1 < ProducerHistory.REQUESTS_MAX
-                ? " is below " + oldest + ", the first one that was seen; a new producer must wait for its first response"
+                ? " is below " + oldest
+                        + ", the first one that was seen; a new producer must wait for its first response"
                         + " before it sends more"
-                : " is older than the " + ProducerHistory.REQUESTS_MAX + " requests that are remembered, up to " + newest
-                        + "; the first of them is " + oldest;
+                : " is older than the " + ProducerHistory.REQUESTS_MAX + " requests that are remembered, up to "
+                        + newest + "; the first of them is " + oldest;
         return new Problem(Kind.SEQ_EXPIRED, "seq " + producer.seq() + " of " + who(producer) + detail)
                 .with("expected_seq", newest + 1)
                 .with("stored", Stored.UNKNOWN.text());

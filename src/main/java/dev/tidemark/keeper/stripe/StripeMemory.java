@@ -78,6 +78,7 @@ public final class StripeMemory {
     /** Takes the events that an opening found. */
     void open(StripeOpening opened) {
         watermark = opened.archived.watermark();
+        context.published.folded = watermark;
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
@@ -408,6 +409,7 @@ public final class StripeMemory {
      */
     void folded(Position newWatermark, long newArchivedOrdinal) {
         watermark = Position.max(watermark, newWatermark);
+        context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
         if (releaseFolded(stream.settings().tailCapacity())) {
             publish();

@@ -1,8 +1,8 @@
 package dev.tidemark.keeper.stripe;
 
-import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -131,7 +131,7 @@ public final class StripeOpening {
                 ? Future.succeededFuture()
                 : context.loop.archive.newest(context.stream).map(newestArchived -> {
                     finish = Finish.of(newestArchived);
- sequence = newestArchived == null ? null : newestArchived.sequence();
+                    sequence = newestArchived == null ? null : newestArchived.sequence();
                     return null;
                 });
     }

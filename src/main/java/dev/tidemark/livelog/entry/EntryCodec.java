@@ -72,8 +72,8 @@ public final class EntryCodec {
 
     /** Names of the fields, by the numbers above. */
     static final List<byte[]> NAMES = Stream.of(
-                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void", "sseq", "p",
-                    "block", "c")
+                    "data", "n", "type", "time", "late", "id", "pid", "epoch", "seq", "key", "body", "ids", "void",
+                    "sseq", "p", "block", "c")
             .map(EntryCodec::ascii)
             .toList();
 
@@ -104,7 +104,7 @@ public final class EntryCodec {
                 | (event.late() ? bit(LATE) : 0)
                 | (event.id().equals(event.entry()) ? 0 : bit(ID))
                 | (event.voided().isEmpty() ? 0 : bit(VOID))
- | (event.sequence() == null ? 0 : bit(SEQUENCE))
+                | (event.sequence() == null ? 0 : bit(SEQUENCE))
                 | (extras == null ? 0 : shape(event.id(), extras.producer(), extras.request()));
     }
 
@@ -163,7 +163,7 @@ public final class EntryCodec {
             case ID ->
                 EventId.fits(event.id()) ? ascii(EventId.of(event.id()).toString()) : Digits.ofEntryId(event.id());
             case VOID -> voidText(event.voided());
- case SEQUENCE -> Objects.requireNonNull(event.sequence()).getBytes(StandardCharsets.UTF_8);
+            case SEQUENCE -> Objects.requireNonNull(event.sequence()).getBytes(StandardCharsets.UTF_8);
             default -> value(Objects.requireNonNull(event.extras()), field);
         };
     }

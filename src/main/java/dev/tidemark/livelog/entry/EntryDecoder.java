@@ -311,7 +311,11 @@ public final class EntryDecoder {
                     utf8(EntryCodec.PRODUCER_ID), number(EntryCodec.PRODUCER_EPOCH), number(EntryCodec.PRODUCER_SEQ));
             check(producer.epoch() >= 0 && producer.seq() >= 0);
         }
-        return new EventExtras(producer, marked ? request(id) : null, has(EntryCodec.VOID) ? voided() : List.of(), has(EntryCodec.SEQUENCE) ? utf8(EntryCodec.SEQUENCE) : null);
+        return new EventExtras(
+                producer,
+                marked ? request(id) : null,
+                has(EntryCodec.VOID) ? voided() : List.of(),
+                has(EntryCodec.SEQUENCE) ? utf8(EntryCodec.SEQUENCE) : null);
     }
 
     private String utf8(int field) {

@@ -62,7 +62,8 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<Long> HTTP_IDLE_TIMEOUT =
             key("http.idle_timeout", ValueForm.duration("1s", "1h"), "60s");
     /** Longest wait of a long poll of the Durable Streams protocol. */
-    public static final ConfigurationKey<Long> HTTP_LONG_POLL = key("http.long_poll", ValueForm.duration("100ms", "5m"), "20s");
+    public static final ConfigurationKey<Long> HTTP_LONG_POLL =
+            key("http.long_poll", ValueForm.duration("100ms", "5m"), "20s");
     /** Interval of pings to WebSocket clients. A client that doesn't answer a ping within the same time is cut off. */
     public static final ConfigurationKey<Long> HTTP_WEBSOCKET_PING =
             key("http.websocket_ping", ValueForm.duration("500ms", "5m"), "20s");

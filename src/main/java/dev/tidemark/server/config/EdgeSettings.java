@@ -92,7 +92,7 @@ public final class EdgeSettings {
                         pingMs,
                         timeouts.closeMs(),
                         configuration.isNode() ? NODE_PART_MS : timeouts.partMs(),
- configuration.get(ConfigurationKey.HTTP_LONG_POLL)));
+                        configuration.get(ConfigurationKey.HTTP_LONG_POLL)));
     }
 
     /** Options of the port for Redis clients; null if there is none. */

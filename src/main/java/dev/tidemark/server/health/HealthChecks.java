@@ -72,6 +72,21 @@ public final class HealthChecks implements Health {
     }
 
     @Override
+    public boolean isInterim() {
+        return !shard.interim().get().isEmpty();
+    }
+
+    @Override
+    public Lags lags() {
+        TierSync tier = shard.tier();
+        return new Lags(
+                isInterim(),
+                StreamTotals.of(shard, List.of()).foldLagMs(),
+                tier == null ? 0 : tier.figures().lagMs(),
+                tier == null || tier.figures().isReached() ? "" : tier.figures().warning());
+    }
+
+    @Override
     public List<Check> checks() {
         List<Check> checks = new ArrayList<>(List.of(redis(), fold(), disk(), keepers()));
         AdoptionTotals adopted = AdoptionTotals.of(shard, clock.wallMs());

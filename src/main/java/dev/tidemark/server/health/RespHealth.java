@@ -43,4 +43,9 @@ public final class RespHealth implements Health {
         others.measure(scrape);
         scrape.counter("tidemark_resp_gap_errors", "Reads of Redis clients that failed with -GAP", notices.gapErrors());
     }
+
+    @Override
+    public String unsettled() {
+        return others.unsettled();
+    }
 }

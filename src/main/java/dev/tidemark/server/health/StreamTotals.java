@@ -28,12 +28,16 @@ record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, lo
         int streams = idle;
         long overRetained = 0;
         long foldLagMs = 0;
+        long nowMs = shard.reads().nowMs();
         long archiveBytes = shard.sharedBytes().getAsLong();
         List<Chosen> chosen = new ArrayList<>();
         for (KeeperStream stream : shard.streams().view()) {
             try {
-                foldLagMs = Math.max(foldLagMs, shard.reads().foldLagMs(stream));
-                if (!stream.name().isJournal()
+                if (stream.foldLagMsMax(nowMs) > foldLagMs) {
+                    foldLagMs = Math.max(foldLagMs, shard.reads().foldLagMs(stream));
+                }
+                if (!prefixes.isEmpty()
+                        && !stream.name().isJournal()
                         && prefixes.stream().anyMatch(stream.name().value()::startsWith)) {
                     chosen.add(new Chosen(stream, shard.reads().knownSeam(stream)));
                 }

@@ -148,7 +148,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 .filter(stripe -> !counts.get(stripe).equals(StripeCount.NONE))
                 .collect(Collectors.toMap(stripe -> stripe, counts::get));
         String sequence = from.hasRemaining() ? Fields.text(from) : null;
- return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), figures);
+        return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), figures);
     }
 
     private static StreamEnd.Stripe stripe(ByteBuffer from, Position watermark) {

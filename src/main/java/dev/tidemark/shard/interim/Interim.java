@@ -1,14 +1,14 @@
 package dev.tidemark.shard.interim;
 
-import dev.tidemark.event.ContentType;
-import dev.tidemark.event.EventExtras;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.ChunkBuilder;

@@ -252,6 +252,7 @@ public class OnDisk implements Storage {
                 BackgroundWork.SELDOM_MS,
                 "the groups of deleted streams can't be removed",
                 () -> work.awaited(journals.deleteStrays(found.listing()::isUnreadable)));
+        found.listing().forgetStreams();
         young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
     }

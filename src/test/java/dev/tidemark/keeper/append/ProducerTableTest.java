@@ -1,6 +1,5 @@
 package dev.tidemark.keeper.append;
 
-import dev.tidemark.event.WriterOrder;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,6 +13,7 @@ import dev.tidemark.event.Producer;
 import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
@@ -113,8 +113,8 @@ class ProducerTableTest {
 
     @Test
     void anAppendOfNobodyIsAlwaysSent() {
-        PendingAppend append =
-                new PendingAppend(List.of(NewEvent.json(new byte[] {'1'})), null, null, WriterOrder.ANY, 0, Promise.promise());
+        PendingAppend append = new PendingAppend(
+                List.of(NewEvent.json(new byte[] {'1'})), null, null, WriterOrder.ANY, 0, Promise.promise());
         assertTrue(table.admit(append, nowMs));
         table.stored(append);
         table.notStored(append);

@@ -254,7 +254,10 @@ final class EntryCodecTest {
             long first = random.nextLong(1, 1L << 60);
             voided.add(new OrdinalRange(first, first + random.nextLong(1 << 20)));
         }
-        return producer == null && voided.isEmpty() ? null : new EventExtras(producer, voided);
+        String sequence = random.nextInt(4) == 0 ? "n° " + random.nextLong() : null;
+        return producer == null && voided.isEmpty() && sequence == null
+                ? null
+                : new EventExtras(producer, null, voided, sequence);
     }
 
     @Test

@@ -5,41 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Prometheus;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
-import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.yaml.snakeyaml.Yaml;
 
 /** {@code /metrics}, the board and the alert rules, with Prometheus itself. */
 @Smoke
 class MonitoringIT {
-    private static final Path BOARD = Path.of("docs", "monitoring", "tidemark-dashboard.json");
-    private static final Path ALERTS = Path.of("docs", "monitoring", "alerts.yaml");
-    /** The comparison at the end of an alert's expression. Without it, the expression has a value on a healthy server, too. */
-    private static final Pattern COMPARISON = Pattern.compile("\\s*[<>]=?\\s*[0-9]+$");
-
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_METRICS_STREAMS", "watched/,other"));
 
@@ -48,32 +36,13 @@ class MonitoringIT {
 
     @Test
     void prometheusTakesEveryMetricAndEveryExpressionHasData() throws Exception {
-        String prometheus = Program.PROMETHEUS.path();
         use(SERVER.api());
-        int port = TestJvms.freePort();
-        Path settings = dir.resolve("prometheus.yml");
-        Files.writeString(
-                settings, """
-                global: {scrape_interval: 1s, evaluation_interval: 1s}
-                rule_files: ['ALERTS']
-                scrape_configs:
-                  - job_name: tidemark
-                    static_configs: [{targets: ['TARGET']}]
-                """.replace("ALERTS", ALERTS.toAbsolutePath().toString())
-                        .replace("TARGET", URI.create(SERVER.url()).getAuthority()));
-        Process process = new ProcessBuilder(
-                        prometheus,
-                        "--config.file=" + settings,
-                        "--storage.tsdb.path=" + dir.resolve("tsdb"),
-                        "--web.listen-address=127.0.0.1:" + port)
-                .redirectErrorStream(true)
-                .redirectOutput(dir.resolve("log").toFile())
-                .start();
-        try {
-            everyExpressionHasData("http://127.0.0.1:" + port + "/api/v1/");
-        } finally {
-            process.destroy();
-            assertTrue(process.waitFor(10, java.util.concurrent.TimeUnit.SECONDS));
+        try (Prometheus prometheus = new Prometheus(dir, List.of(SERVER.url()))) {
+            List<String> expressions = new ArrayList<>(Prometheus.expressionsOf("tidemark-dashboard.json"));
+            expressions.addAll(Prometheus.expressionsOf(Prometheus.alerts().get(0)));
+            assertTrue(expressions.size() > 30, expressions::toString);
+            prometheus.awaitData(expressions);
+            assertEquals(List.of(), prometheus.firing());
         }
     }
 
@@ -90,60 +59,25 @@ class MonitoringIT {
         assertEquals(4, api.events(stream + "/tail").size());
     }
 
-    private static void everyExpressionHasData(String prometheus) throws IOException {
-        List<String> left = new ArrayList<>(new TreeSet<>(expressions()));
-        assertTrue(left.size() > 30, left.toString());
-        Awaitility.await("data for every expression")
-                .pollInterval(Duration.ofMillis(500))
-                .atMost(Duration.ofSeconds(25))
-                .untilAsserted(() -> {
-                    left.removeIf(expression -> hasData(prometheus, expression));
-                    assertEquals(List.of(), left);
-                });
-        JsonObject rules = get(prometheus + "rules");
-        assertFalse(rules.encode().contains("\"state\":\"firing\""), "nothing is wrong: " + rules.encodePrettily());
+    @Test
+    void everyAlertLinksToItsAdvice() throws IOException {
+        List<String> headings = Files.readAllLines(Path.of("docs", "alerts.md")).stream()
+                .filter(line -> line.startsWith("## "))
+                .map(line -> "docs/alerts.md#" + line.substring(3).toLowerCase(Locale.ROOT))
+                .toList();
+        assertEquals(
+                headings,
+                Prometheus.alerts().stream()
+                        .flatMap(group -> group.get("rules").stream())
+                        .map(rule -> ((Map<?, ?>) rule.get("annotations")).get("runbook"))
+                        .toList());
     }
 
-    private static boolean hasData(String prometheus, String expression) {
-        String query = URLEncoder.encode(expression, StandardCharsets.UTF_8);
-        try {
-            return !get(prometheus + "query?query=" + query)
-                    .getJsonObject("data")
-                    .getJsonArray("result")
-                    .isEmpty();
-        } catch (IOException notYet) {
-            return false;
-        }
-    }
-
-    private static JsonObject get(String url) throws IOException {
-        try (InputStream in = URI.create(url).toURL().openStream()) {
-            return new JsonObject(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-        }
-    }
-
-    private static List<String> expressions() throws IOException {
-        List<String> expressions = new ArrayList<>();
-        for (Object panel : new JsonObject(Files.readString(BOARD)).getJsonArray("panels")) {
-            for (Object target : ((JsonObject) panel).getJsonArray("targets", new JsonArray())) {
-                expressions.add(((JsonObject) target)
-                        .getString("expr")
-                        .replace("$__rate_interval", "1m")
-                        .replace("$instance", ".+"));
-            }
-        }
-        for (Map<String, Object> rule : alerts().get(0).get("rules")) {
-            String expression = String.valueOf(rule.get("expr"));
-            assertTrue(COMPARISON.matcher(expression).find(), expression);
-            expressions.add(COMPARISON.matcher(expression).replaceFirst(""));
-        }
-        return expressions;
-    }
-
-    /** The groups of rules. The first is for every server. */
-    private static List<Map<String, List<Map<String, Object>>>> alerts() throws IOException {
-        Map<String, List<Map<String, List<Map<String, Object>>>>> file = new Yaml().load(Files.readString(ALERTS));
-        return file.get("groups");
+    @Test
+    void alertsFireAfterTheirTimeAndOnlyForTheServerInTrouble() throws Exception {
+        String said = check(
+                new ProcessBuilder(Program.PROMTOOL.path(), "test", "rules", "src/test/resources/alerts-test.yaml"));
+        assertTrue(said.contains("SUCCESS"), said);
     }
 
     @Test
@@ -152,9 +86,10 @@ class MonitoringIT {
         Path metrics = dir.resolve("metrics");
         Files.writeString(metrics, SERVER.api().get("/metrics").text());
         assertEquals("", check(new ProcessBuilder(promtool, "check", "metrics").redirectInput(metrics.toFile())));
-        String rules = check(new ProcessBuilder(promtool, "check", "rules", ALERTS.toString()));
-        int count =
-                alerts().stream().mapToInt(group -> group.get("rules").size()).sum();
+        String rules = check(new ProcessBuilder(promtool, "check", "rules", Prometheus.ALERTS.toString()));
+        int count = Prometheus.alerts().stream()
+                .mapToInt(group -> group.get("rules").size())
+                .sum();
         assertTrue(rules.contains("SUCCESS: " + count + " rules found"), rules);
     }
 

@@ -100,8 +100,8 @@ class EndTextTest {
                 new StreamEnd(
                         all,
                         random.nextBoolean() ? null : new Finish(watermark, "é \"" + random.nextInt()),
- random.nextBoolean() ? null : "ÿ " + random.nextInt(),
- new ArchiveCount(watermark, counts, number(random)),
+                        random.nextBoolean() ? null : "ÿ " + random.nextInt(),
+                        new ArchiveCount(watermark, counts, number(random)),
                         new StreamEnd.Figures(
                                 position(random), number(random), number(random), some(random, () -> gap(random)))));
     }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class LocalCluster implements AutoCloseable {
     private final Supplier<Api> anyNode = inTurn(0);
     public final ClusterRedis redis;
     private int nodesMade;
+    private Map<String, String> moreSettings = Map.of();
 
     /** Starts nothing yet. Closes the network and Redis at its end. */
     public LocalCluster(Path dir, NodeNetwork network, ClusterRedis redis) throws IOException {
@@ -46,15 +48,26 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Starts three nodes and waits until they are ready. */
     public void start() {
+        start(null);
+    }
+
+    /** Makes the nodes wait longer for a silent one, so that a busy machine moves no shards. Comes before the start. */
+    public LocalCluster patient() {
+        moreSettings = Map.of("TIDEMARK_CLUSTER_DEAD_AFTER", "8s");
+        return this;
+    }
+
+    /** @param jar that of a release; null for the present build */
+    public void start(String jar) {
         for (int i = 0; i < NODES; i++) {
-            nodes.add(launchNode());
+            nodes.add(launchNode(jar));
         }
         nodes.forEach(NodeProcess::awaitReady);
         awaitBalance();
     }
 
-    private NodeProcess launchNode() {
-        Map<String, String> environment = Map.of(
+    private NodeProcess launchNode(String jar) {
+        Map<String, String> environment = new HashMap<>(Map.of(
                 "TIDEMARK_CLUSTER_NAME",
                 "harness",
                 "TIDEMARK_CLUSTER_SHARDS",
@@ -73,8 +86,10 @@ public final class LocalCluster implements AutoCloseable {
                 "TIDEMARK_TIER_MAX_LAG",
                 "2s",
                 "TIDEMARK_FOLD_MAX_LAG",
-                "1s");
-        return new NodeProcess(dir.resolve("node-" + nodesMade++), network.add(), TestJvms.freePort(), environment);
+                "1s"));
+        environment.putAll(moreSettings);
+        return new NodeProcess(
+                dir.resolve("node-" + nodesMade++), network.add(), TestJvms.freePort(), environment, jar);
     }
 
     /** Waits until each node has its share of the shards. */
@@ -105,6 +120,10 @@ public final class LocalCluster implements AutoCloseable {
                 .filter(line -> line.startsWith("tidemark_streams_idle"))
                 .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .sum();
+    }
+
+    public List<NodeProcess> nodes() {
+        return List.copyOf(nodes);
     }
 
     /** Any node. */
@@ -156,7 +175,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Adds a node. It is ready, and may have no shards yet. */
     public void addNode() {
-        NodeProcess added = launchNode();
+        NodeProcess added = launchNode(null);
         added.awaitReady();
         nodes.add(added);
     }

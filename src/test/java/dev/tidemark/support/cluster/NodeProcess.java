@@ -31,8 +31,9 @@ public final class NodeProcess implements AutoCloseable {
      * @param place where it runs
      * @param nodePort port for the other nodes
      * @param cluster settings that all nodes share
+     * @param jar of its first process; null for the present build, which all later ones have
      */
-    NodeProcess(Path data, NodeNetwork.Place place, int nodePort, Map<String, String> cluster) {
+    NodeProcess(Path data, NodeNetwork.Place place, int nodePort, Map<String, String> cluster, String jar) {
         this.data = data;
         this.place = place;
 
@@ -41,7 +42,7 @@ public final class NodeProcess implements AutoCloseable {
         environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + nodePort);
         environment.put("TIDEMARK_HTTP_HOST", place.host());
         environment.put("TIDEMARK_INSECURE", "true");
-        process = launch();
+        process = jar == null ? launch() : ServerProcess.launchJar(jar, data, environment, "serve", "--port", "0");
     }
 
     private ServerProcess launch() {
@@ -63,6 +64,10 @@ public final class NodeProcess implements AutoCloseable {
     /** Answers of the node; of its last process if it has none now. */
     public Api api() {
         return api;
+    }
+
+    public String name() {
+        return String.valueOf(data.getFileName());
     }
 
     public Path data() {

@@ -86,6 +86,8 @@ public final class Compare {
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "fleet" -> fleet(head);
+            case "protocol" ->
+                finish("## The Durable Streams protocol\n\n" + head + "\n" + new ProtocolRun(options).run());
             case "passing" ->
                 finish("## Streams that come and go\n\n" + head + "\n" + new PassingStreams(options).run());
             case "many-cluster" ->

@@ -176,6 +176,7 @@ record CompareOptions(
                                      idle: heap and CPU of a fifth of --streams, each with a folder and a group
                 --period 30          seconds between two events of a stream in endure
                 --young-bytes 4KiB   archive.young_bytes in endure
+              --protocol             the Durable Streams protocol beside its server for Node: appends, catch-up reads, SSE; --seconds is 2
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
               --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
@@ -195,6 +196,9 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--groups")) {
             values.putAll(Map.of("seconds", "2", "jit", "6", "payloads", "quakes,flights"));
+        }
+        if (List.of(arguments).contains("--protocol")) {
+            values.putAll(Map.of("seconds", "2", "warm-up", "1", "payloads", "quakes"));
         }
         if (List.of(arguments).contains("--keys")) {
             values.put("seconds", "2");

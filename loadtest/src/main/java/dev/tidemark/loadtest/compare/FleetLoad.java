@@ -19,6 +19,9 @@ import org.HdrHistogram.Recorder;
 
 /** An open loop of single appends on one thread, and a second thread that measures it in periods. Runs once. */
 final class FleetLoad {
+    /** A scrape visits every active stream, so one a second would be a load of its own. */
+    private static final int SCRAPE_SECONDS = 5;
+
     /** A compiler thread that ended would move its CPU time into the server's. */
     static final String STEADY_COMPILERS = "-XX:-UseDynamicNumberOfCompilerThreads";
 
@@ -96,7 +99,9 @@ final class FleetLoad {
         for (long second = 1; second <= seconds && !hasEnded(); second++) {
             long dueNs = beganNs + TimeUnit.SECONDS.toNanos(second);
             boolean unused = ended.await(dueNs - System.nanoTime(), TimeUnit.NANOSECONDS);
-            lag = Math.max(lag, server.metric(FoldLag.METRIC));
+            if (second % SCRAPE_SECONDS == 0 || second == seconds) {
+                lag = Math.max(lag, server.metric(FoldLag.METRIC));
+            }
             eachSecond.run();
         }
         Histogram latencies = latenciesNs.getIntervalHistogram();

@@ -26,6 +26,7 @@ record ResultsFile(Path file) {
             "groups",
             "keys",
             "fleet",
+            "protocol",
             "many",
             "passing",
             "many-cluster");

@@ -1,0 +1,69 @@
+package dev.tidemark.loadtest.compare;
+
+import dev.tidemark.loadtest.system.DurableStreamsServer;
+import dev.tidemark.loadtest.system.Tidemark;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The Durable Streams protocol: Tidemark beside the protocol's server for Node, and beside its own route. */
+final class ProtocolRun {
+    private static final String FACE = "Tidemark";
+
+    private interface Load {
+        double perSecond(Times times) throws IOException;
+    }
+
+    private final CompareOptions options;
+    private final Table table = new Table("load", "events/s", "beside", "its events/s", "ratio");
+
+    ProtocolRun(CompareOptions options) {
+        this.options = options;
+    }
+
+    String run() throws IOException, InterruptedException {
+        Path installed = options.build().resolve("durable-streams");
+        String missing = DurableStreamsServer.missing(installed);
+        if (!missing.isEmpty()) {
+            throw new IOException(missing);
+        }
+        try (Tidemark tidemark = Tidemark.start(options.build(options.jar()));
+                DurableStreamsServer node = DurableStreamsServer.start(installed, options.data())) {
+            ProtocolLoads ours = new ProtocolLoads(tidemark.port(), options.payload());
+            ProtocolLoads theirs = new ProtocolLoads(node.port(), options.payload());
+            Load ownRoute = times -> ours.appends("/v1/streams/own/events", 201, times);
+            measure("single appends", ours::appends, theirs::appends, Map.of("Tidemark's own route", ownRoute));
+            measure("catch-up reads", ours::catchUps, theirs::catchUps, Map.of());
+            measure("1,000 SSE readers", ours::deliveries, theirs::deliveries, Map.of());
+        }
+        return "The server for Node is " + DurableStreamsServer.version(installed)
+                + ". Figures are medians, with the lowest and highest ratio in brackets.\n\n" + table;
+    }
+
+    private void measure(String title, Load face, Load node, Map<String, Load> others)
+            throws IOException, InterruptedException {
+        Map<String, Load> loads = new LinkedHashMap<>();
+        loads.put(FACE, face);
+        loads.putAll(others);
+        loads.put("the server for Node", node);
+        for (Load load : loads.values()) {
+            // Node compiles sooner than a JVM.
+            double unused = load.perSecond(
+                    new Times(0, load.equals(node) ? 1 + options.jitSeconds() / 3 : options.jitSeconds()));
+        }
+        loads.put("the same again (control)", face);
+        InTurns<String, Double> turns = InTurns.measure(
+                options.rounds(),
+                loads.keySet(),
+                side -> loads.getOrDefault(side, face).perSecond(options.times()));
+        loads.keySet().stream()
+                .skip(1)
+                .forEach(side -> table.row(
+                        title,
+                        Unit.EVENTS.number(turns.median(FACE, rate -> rate)),
+                        side,
+                        Unit.EVENTS.number(turns.median(side, rate -> rate)),
+                        turns.ratios(FACE, side, rate -> rate).shown()));
+    }
+}

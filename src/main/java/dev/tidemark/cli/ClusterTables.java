@@ -1,0 +1,88 @@
+package dev.tidemark.cli;
+
+import dev.tidemark.cli.terminal.Terminal;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The response of {@code GET /v1/cluster}, for people. */
+record ClusterTables(JsonObject status) {
+    List<JsonObject> nodes() {
+        return objects("nodes");
+    }
+
+    boolean isSettled() {
+        return status.getBoolean("settled");
+    }
+
+    List<String> problems() {
+        return status.getJsonArray("problems").stream()
+                .map(problem -> Terminal.inLine(problem.toString()))
+                .toList();
+    }
+
+    private List<JsonObject> objects(String field) {
+        return status.getJsonArray(field).stream().map(JsonObject.class::cast).toList();
+    }
+
+    String text() {
+        StringBuilder text = new StringBuilder(
+                "cluster " + status.getString("name") + ": " + (isSettled() ? "settled" : "not settled") + ", format "
+                        + Objects.toString(status.getValue("format"), "unknown") + "\n");
+        problems().forEach(problem -> text.append("problem: ").append(problem).append('\n'));
+        return text + "\n"
+                + table(
+                        List.of("NODE", "STATE", "VERSION", "SHARDS", "MAY STOP"),
+                        nodes().stream().map(ClusterTables::node).toList())
+                + "\n"
+                + table(
+                        List.of("SHARD", "OWNER", "FOLD LAG", "TIER LAG"),
+                        objects("shards").stream().map(ClusterTables::shard).toList());
+    }
+
+    private static List<String> node(JsonObject node) {
+        return List.of(
+                node.getString("name"),
+                node.getString("state"),
+                Objects.toString(node.getString("version"), "-"),
+                Integer.toString(node.getJsonArray("shards").size()),
+                (node.getBoolean("may_stop") ? "yes: " : "no: ") + node.getString("reason"));
+    }
+
+    private static List<String> shard(JsonObject shard) {
+        return List.of(
+                shard.getInteger("shard").toString(),
+                Objects.toString(shard.getString("owner"), "-")
+                        + (Boolean.TRUE.equals(shard.getBoolean("interim")) ? " (interim)" : ""),
+                seconds(shard.getLong("fold_lag_ms")),
+                seconds(shard.getLong("tier_lag_ms")));
+    }
+
+    private static String seconds(@Nullable Long ms) {
+        return ms == null ? "-" : String.format(Locale.ROOT, "%.1fs", ms / 1e3);
+    }
+
+    private static String table(List<String> heading, List<List<String>> rows) {
+        List<List<String>> all = new ArrayList<>(List.of(heading));
+        rows.forEach(row -> all.add(row.stream().map(Terminal::inLine).toList()));
+        int[] widths = IntStream.range(0, heading.size())
+                .map(column -> all.stream()
+                        .mapToInt(row -> row.get(column).length())
+                        .max()
+                        .orElse(0))
+                .toArray();
+        StringBuilder text = new StringBuilder();
+        for (List<String> row : all) {
+            for (int column = 0; column < row.size() - 1; column++) {
+                text.append(row.get(column))
+                        .append(" ".repeat(widths[column] - row.get(column).length() + 2));
+            }
+            text.append(row.get(row.size() - 1)).append('\n');
+        }
+        return text.toString();
+    }
+}

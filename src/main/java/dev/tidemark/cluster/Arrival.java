@@ -1,0 +1,60 @@
+package dev.tidemark.cluster;
+
+import java.util.Map;
+
+/**
+ * Tells a rolling update whether this node has had its share of the shards. That stays true afterwards, so no later fault takes the node out
+ * of service. Written on the node's event loop; any thread reads.
+ */
+final class Arrival {
+    private final String me;
+    private final Members members;
+    private final Owners owners;
+
+    private volatile boolean isOver;
+    private volatile String awaited = "the node hasn't joined the cluster yet";
+
+    Arrival(String me, Members members, Owners owners) {
+        this.me = me;
+        this.members = members;
+        this.owners = owners;
+    }
+
+    /**
+     * Called until the arrival is over.
+     *
+     * @param served number of shards that this node serves
+     * @param isInterim true if one of them lacks its archives
+     */
+    void look(int served, boolean isInterim) {
+        Map<String, NodeLine> others = members.present();
+        others.remove(me);
+        int most = others.values().stream()
+                .mapToInt(line -> line.serving().size())
+                .max()
+                .orElse(0);
+        String missing = "";
+        if (!members.areHeard() || !owners.areServed() || !owners.isSettled(me)) {
+            missing = "some shards have no owner, or are moving";
+        } else if (served + 1 < most) {
+            missing = "the node has " + served + " shards, and another one has " + most;
+        } else if (isInterim) {
+            missing = "the node is fetching the archives of its shards";
+        }
+        isOver = missing.isEmpty();
+        // If all nodes are new, a fault would keep all of them out of service.
+        boolean isNeeded = served > 0
+                && others.values().stream()
+                        .noneMatch(line -> line.accepting() && line.phase() == NodeLine.Phase.SERVING);
+        awaited = isNeeded ? "" : missing;
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    /** The reason why the node shouldn't count as available yet; empty if it should. */
+    String awaited() {
+        return awaited;
+    }
+}

@@ -1,0 +1,240 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.backend.Health;
+import dev.tidemark.cluster.NodeStatus.State;
+import dev.tidemark.event.id.Problem;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The judgements about a cluster at one moment: its problems, whether it is settled, and which node may be drained or stopped. Pure. */
+final class ClusterStatus {
+    private final ClusterView view;
+    private final List<NodeStatus> nodes;
+    private final TierLook tier;
+
+    /**
+     * The result of the asking node's own look into the tier.
+     *
+     * @param format the tier's; null if it can't be read
+     * @param trouble empty if it can
+     */
+    record TierLook(@Nullable Integer format, String trouble) {}
+
+    ClusterStatus(ClusterView view, List<NodeStatus> nodes, TierLook tier) {
+        this.view = view;
+        this.nodes =
+                nodes.stream().sorted(Comparator.comparing(NodeStatus::name)).toList();
+        this.tier = tier;
+    }
+
+    /** The node with that id, or the living one with that name. */
+    NodeStatus find(String name) {
+        List<NodeStatus> found = nodes.stream()
+                .filter(node ->
+                        node.member().id().equals(name) || (node.name().equals(name) && node.state() != State.DEAD))
+                .toList();
+        if (found.isEmpty()) {
+            throw Problem.notFound("there is no running node '" + Problem.quote(name) + "'; the nodes are "
+                    + nodes.stream()
+                            .filter(node -> node.state() != State.DEAD)
+                            .map(NodeStatus::name)
+                            .collect(Collectors.joining(", ")));
+        }
+        if (found.size() > 1) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "several nodes have that name; use one of their ids: "
+                            + found.stream().map(node -> node.member().id()).collect(Collectors.joining(", ")));
+        }
+        return found.get(0);
+    }
+
+    // ---- shards
+
+    /** The node that serves a shard under the highest epoch. */
+    private @Nullable NodeStatus owner(int shard) {
+        return nodes.stream()
+                .filter(node -> node.shards().contains(shard))
+                .max(Comparator.comparing(node -> node.line().serving().getOrDefault(shard, 0L)))
+                .orElse(null);
+    }
+
+    private Health.@Nullable Lags lags(int shard) {
+        NodeStatus owner = owner(shard);
+        return owner == null ? null : owner.lags(shard);
+    }
+
+    private boolean isInterim(int shard) {
+        Health.Lags lags = lags(shard);
+        return lags != null && lags.isInterim();
+    }
+
+    private List<Integer> shards(IntPredicate which) {
+        return IntStream.range(0, view.shards()).filter(which).boxed().toList();
+    }
+
+    // ---- judgements; each is a sentence, or empty
+
+    private String redisTrouble() {
+        return view.unheardMs() == 0
+                ? ""
+                : "Redis hasn't answered this node for " + view.unheardMs() / 1_000 + " s, so no shard can move";
+    }
+
+    private String tierTrouble() {
+        return Stream.concat(
+                        shards(shard -> true).stream()
+                                .map(this::lags)
+                                .filter(Objects::nonNull)
+                                .map(Health.Lags::tierTrouble),
+                        Stream.of(tier.trouble()))
+                .filter(trouble -> !trouble.isEmpty())
+                .findFirst()
+                .map("object storage is unreachable: "::concat)
+                .orElse("");
+    }
+
+    /** The reason why shards are still to move. */
+    String unsettled() {
+        List<Integer> unserved = shards(shard -> owner(shard) == null);
+        List<Integer> interim = shards(this::isInterim);
+        return first(
+                redisTrouble(),
+                unserved.isEmpty() ? "" : "no node serves the shards " + unserved,
+                interim.isEmpty() ? "" : "the shards " + interim + " have interim owners, which fetch their archives",
+                first(nodes.stream().map(this::leaving).toArray(String[]::new)),
+                uneven());
+    }
+
+    private String leaving(NodeStatus node) {
+        boolean staysForWantOfOthers = nodes.stream().noneMatch(NodeStatus::takesShards)
+                && (node.state() == State.DRAINING || node.state() == State.UNFIT);
+        return node.takesShards() || node.shards().isEmpty() || staysForWantOfOthers
+                ? ""
+                : node.name() + " is " + node.state().text() + ", and still has the shards " + node.shards();
+    }
+
+    private String uneven() {
+        IntSummaryStatistics loads = nodes.stream()
+                .filter(NodeStatus::takesShards)
+                .mapToInt(node -> node.shards().size())
+                .summaryStatistics();
+        boolean changes = nodes.stream()
+                .anyMatch(node -> !node.isGone() && !node.line().changing().isEmpty());
+        return changes || (loads.getCount() > 0 && loads.getMax() - loads.getMin() > 1)
+                ? "shards are moving, to spread them evenly"
+                : "";
+    }
+
+    /** The reason why a node's shards can't go to others. */
+    private String whyStuck(NodeStatus node) {
+        List<NodeStatus> others =
+                nodes.stream().filter(other -> !other.equals(node)).toList();
+        String states = others.stream()
+                .map(other -> other.name() + " is " + other.state().text())
+                .collect(Collectors.joining(", "));
+        return first(
+                redisTrouble(),
+                tierTrouble(),
+                others.stream().anyMatch(NodeStatus::takesShards)
+                        ? ""
+                        : "no other node could take its shards: " + (others.isEmpty() ? "it is the only one" : states));
+    }
+
+    /** The reason why a node can't be drained. */
+    String whyNoDrain(NodeStatus node) {
+        return first(whyUnreachable(node), whyStuck(node));
+    }
+
+    /** The reason why a node can't be told to begin or end a drain. */
+    static String whyUnreachable(NodeStatus node) {
+        return switch (node.contact()) {
+            case REPORTED -> "";
+            case OLDER -> "its version has no drain; stop it with SIGTERM, which also moves its shards";
+            case ENDED, SILENT -> node.fault();
+        };
+    }
+
+    /** The reason why a node should keep running. A drained one too stays while it couldn't start again, or is all that is left. */
+    private String whyNoStop(NodeStatus node) {
+        if (node.isGone()) {
+            return "";
+        }
+        return first(
+                whyStuck(node),
+                node.shards().isEmpty() && node.line().changing().isEmpty() ? "" : unsettled());
+    }
+
+    private static String first(String... reasons) {
+        return Stream.of(reasons)
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    // ---- the response
+
+    JsonObject json(String name) {
+        List<String> problems = new ArrayList<>(List.of(redisTrouble(), tierTrouble()));
+        nodes.forEach(node -> problems.add(node.fault().isEmpty() ? "" : node.name() + ": " + node.fault()));
+        problems.add(unsettled());
+        return JsonObject.of(
+                "name",
+                name,
+                "complete",
+                view.unheardMs() == 0
+                        && tier.format() != null
+                        && nodes.stream().allMatch(node -> node.report() != null || node.isGone()),
+                "settled",
+                unsettled().isEmpty(),
+                "format",
+                tier.format(),
+                "problems",
+                new JsonArray(problems.stream()
+                        .filter(problem -> !problem.isEmpty())
+                        .distinct()
+                        .toList()),
+                "nodes",
+                new JsonArray(nodes.stream().map(this::json).toList()),
+                "shards",
+                new JsonArray(
+                        IntStream.range(0, view.shards()).mapToObj(this::json).toList()));
+    }
+
+    private JsonObject json(NodeStatus node) {
+        NodeReport report = node.report();
+        String stays = whyNoStop(node);
+        return JsonObject.of(
+                "name", node.name(),
+                "id", node.member().id(),
+                "url", node.line().clientUrl(),
+                "version", report == null ? null : report.version(),
+                "reads_format", node.line().format(),
+                "state", node.state().text(),
+                "shards", new JsonArray(List.copyOf(node.shards())),
+                "may_stop", stays.isEmpty(),
+                "reason",
+                        first(stays, node.shards().isEmpty() ? "it has no shards" : "other nodes can take its shards"));
+    }
+
+    private JsonObject json(int shard) {
+        NodeStatus owner = owner(shard);
+        Health.Lags lags = lags(shard);
+        return JsonObject.of(
+                "shard", shard,
+                "owner", owner == null ? null : owner.name(),
+                "interim", lags == null ? null : lags.isInterim(),
+                "fold_lag_ms", lags == null ? null : lags.foldMs(),
+                "tier_lag_ms", lags == null || lags.isInterim() ? null : lags.tierMs());
+    }
+}

@@ -1,0 +1,23 @@
+package dev.tidemark.cluster;
+
+import java.util.List;
+
+/**
+ * The cluster's table as one node knows it, for operators.
+ *
+ * @param me id of that node
+ * @param unheardMs time since Redis last answered that node; 0 while Redis answers in time
+ */
+record ClusterView(String me, int shards, List<Member> members, long unheardMs) {
+    /**
+     * A node with a line in the table.
+     *
+     * @param isDead true if others may take its shards
+     */
+    record Member(String id, NodeLine line, boolean isDead) {
+        /** {@code cluster.node}: the id without the end that {@link Node#newId} has added. */
+        String name() {
+            return id.replaceFirst("-[0-9a-f]{8}$", "");
+        }
+    }
+}

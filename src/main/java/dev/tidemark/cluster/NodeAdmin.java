@@ -1,0 +1,154 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.backend.Backend;
+import dev.tidemark.backend.ClusterAdmin;
+import dev.tidemark.backend.Health;
+import dev.tidemark.cluster.ClusterStatus.TierLook;
+import dev.tidemark.cluster.NodeStatus.Contact;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.tier.sync.TierStart;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Gathers the status of the cluster from its table, its nodes and its tier, and passes drains on. Any Vert.x context. */
+public final class NodeAdmin implements ClusterAdmin {
+    private static final long TIER_MS = 3_000;
+
+    /**
+     * @param cluster {@code cluster.name}
+     * @param version that of this build
+     */
+    public record Names(String cluster, String version) {}
+
+    private final Vertx vertx;
+    private final CallerContext callers;
+    private final Names names;
+    private final Node node;
+    private final Map<Integer, Backend> served;
+    private final Health health;
+    private final ClusterFormat format;
+
+    /** The last look into the tier. Callers share one that is under way, so a silent tier holds only one thread. Guarded by this. */
+    private Future<Integer> look = Future.succeededFuture();
+
+    /** @param served the shards that are here at each moment */
+    public NodeAdmin(
+            Vertx vertx, Names names, Node node, Map<Integer, Backend> served, Health health, ClusterFormat format) {
+        this.vertx = vertx;
+        this.names = names;
+        this.node = node;
+        this.served = served;
+        this.health = health;
+        this.format = format;
+        callers = CallerContext.of(vertx);
+    }
+
+    @Override
+    public Future<JsonObject> status(Peers peers) {
+        return gather(peers).map(status -> status.json(names.cluster));
+    }
+
+    private Future<ClusterStatus> gather(Peers peers) {
+        Future<TierLook> tier = lookAtTier();
+        return callers.here(node.view()).compose(view -> {
+            List<Future<NodeStatus>> asked = view.members().stream()
+                    .map(member -> ask(
+                            member,
+                            member.id().equals(view.me())
+                                    ? report()
+                                    : peers.report(member.line().url())))
+                    .toList();
+            return Future.all(asked).compose(all -> tier.map(looked -> new ClusterStatus(view, all.list(), looked)));
+        });
+    }
+
+    private static Future<NodeStatus> ask(ClusterView.Member member, Future<JsonObject> response) {
+        return response.map(json -> {
+                    if (json.isEmpty()) {
+                        return new NodeStatus(member, member.isDead() ? Contact.ENDED : Contact.OLDER, null);
+                    }
+                    NodeReport report = NodeReport.of(json);
+                    return report.id().equals(member.id())
+                            ? new NodeStatus(member, Contact.REPORTED, report)
+                            : new NodeStatus(member, Contact.ENDED, null);
+                })
+                .otherwise(
+                        failure -> new NodeStatus(member, isRefusal(failure) ? Contact.ENDED : Contact.SILENT, null));
+    }
+
+    private static boolean isRefusal(Throwable failure) {
+        return failure instanceof ConnectException
+                && String.valueOf(failure.getMessage()).contains("refused");
+    }
+
+    private synchronized Future<TierLook> lookAtTier() {
+        if (look.isComplete()) {
+            look = TierStart.onWorker(vertx, format::stored);
+        }
+        return callers.here(look)
+                .timeout(TIER_MS, TimeUnit.MILLISECONDS)
+                .map(stored -> new TierLook(stored, ""))
+                .otherwise(failure -> new TierLook(
+                        null,
+                        failure instanceof TimeoutException
+                                ? "no response for " + TIER_MS / 1_000 + " s"
+                                : String.valueOf(failure.getMessage())));
+    }
+
+    @Override
+    public Future<JsonObject> report() {
+        return callers.here(node.view())
+                .compose(view -> vertx.executeBlocking(() -> reportOf(view).json(), false));
+    }
+
+    /** Blocks. */
+    private NodeReport reportOf(ClusterView view) {
+        Map<Integer, Health.Lags> shards = new TreeMap<>();
+        served.forEach((shard, backend) -> shards.put(shard, backend.health().lags()));
+        List<String> faults = new ArrayList<>(health.checks().stream()
+                .filter(check ->
+                        check.status() == Health.Status.FAILING && !check.name().equals("cluster"))
+                .map(check -> check.name() + ": " + check.detail())
+                .toList());
+        if (!node.fitness.isFit()) {
+            faults.add(node.fitness.warning());
+        }
+        NodeLine line = view.members().stream()
+                .filter(member -> member.id().equals(view.me()))
+                .findFirst()
+                .orElseThrow()
+                .line();
+        return new NodeReport(view.me(), names.version, line, faults, shards);
+    }
+
+    @Override
+    public Future<Void> drain(String name, boolean drains, Peers peers) {
+        return gather(peers).compose(status -> {
+            NodeStatus found = status.find(name);
+            boolean begins = drains && found.line().phase() != NodeLine.Phase.DRAINING;
+            String refusal = begins ? status.whyNoDrain(found) : ClusterStatus.whyUnreachable(found);
+            if (!refusal.isEmpty()) {
+                throw new Problem(
+                        Problem.Kind.CONFLICT,
+                        found.name() + (drains ? " can't be drained: " : " can't end a drain: ") + refusal);
+            }
+            return peers.drain(found.line().url(), found.member().id(), drains);
+        });
+    }
+
+    @Override
+    public Future<Void> drainHere(String id, boolean drains) {
+        return id.equals(node.id())
+                ? callers.here(node.drain(drains))
+                : Future.failedFuture(Problem.notFound("the node '" + Problem.quote(id) + "' has just been replaced"));
+    }
+}

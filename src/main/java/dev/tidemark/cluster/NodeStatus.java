@@ -1,0 +1,102 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.backend.Health;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node in the status of the cluster: its line in the table, and what came of asking it.
+ *
+ * @param report null unless the contact is {@link Contact#REPORTED}
+ */
+record NodeStatus(
+        ClusterView.Member member,
+        Contact contact,
+        @Nullable NodeReport report) {
+    enum Contact {
+        REPORTED,
+        /** The node responds, but its version has no reports. */
+        OLDER,
+        /** Its port refuses connections, or belongs to another node by now. */
+        ENDED,
+        SILENT
+    }
+
+    enum State {
+        JOINING,
+        SERVING,
+        DRAINING,
+        DRAINED,
+        STOPPING,
+        /** It gets no shards because of a fault of its own. */
+        UNFIT,
+        SILENT,
+        DEAD;
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    String name() {
+        return member.name();
+    }
+
+    NodeLine line() {
+        return report == null ? member.line() : report.line();
+    }
+
+    State state() {
+        NodeLine line = line();
+        if (contact == Contact.ENDED) {
+            return State.DEAD;
+        }
+        if (contact == Contact.SILENT || member.isDead()) {
+            return State.SILENT;
+        }
+        return switch (line.phase()) {
+            case STOPPING -> State.STOPPING;
+            case DRAINING -> line.serving().isEmpty() && line.changing().isEmpty() ? State.DRAINED : State.DRAINING;
+            case JOINING, SERVING ->
+                !line.accepting() || !line.fit()
+                        ? State.UNFIT
+                        : line.phase() == NodeLine.Phase.JOINING ? State.JOINING : State.SERVING;
+        };
+    }
+
+    /** True if the node has stopped, or has lost its shards to others. */
+    boolean isGone() {
+        return contact == Contact.ENDED || member.isDead();
+    }
+
+    /** True if the node would take shards from others. */
+    boolean takesShards() {
+        return state() == State.SERVING || state() == State.JOINING;
+    }
+
+    Set<Integer> shards() {
+        return isGone() ? Set.of() : line().serving().keySet();
+    }
+
+    Health.@Nullable Lags lags(int shard) {
+        return report == null ? null : report.shards().get(shard);
+    }
+
+    /** The node's fault, in words; empty if it has none. */
+    String fault() {
+        List<String> faults = report == null ? List.of() : report.faults();
+        return switch (state()) {
+            case DEAD -> "its process has ended: " + line().url() + " refuses connections, or belongs to another node";
+            case SILENT ->
+                contact != Contact.SILENT
+                        ? "it responds, but writes no heartbeats: it may be cut off from Redis"
+                        : line().url() + " doesn't respond: the node is paused, overloaded or cut off"
+                                + (member.isDead() ? ", and writes no heartbeats" : "");
+            case UNFIT -> faults.isEmpty() ? "it takes no shards now; its log says why" : String.join("; ", faults);
+            case STOPPING -> "";
+            default -> String.join("; ", faults);
+        };
+    }
+}

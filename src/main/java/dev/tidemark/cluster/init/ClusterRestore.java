@@ -1,0 +1,150 @@
+package dev.tidemark.cluster.init;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.cluster.init.ClusterInit.Options;
+import dev.tidemark.cluster.init.ClusterInit.Outcome;
+import dev.tidemark.cluster.init.ClusterInit.Refused;
+import dev.tidemark.cluster.init.InitNote.State;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.spread.Spread;
+import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.MemberStore;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.ObjectStore.Stored;
+import dev.tidemark.tier.TierContents;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * One run that makes a new cluster's tier from a backup, with any number of shards. The backup is only read. As in {@link ClusterInit},
+ * objects keep their names below the folder of their shard, and another run goes on where one has ended. Blocks.
+ */
+public final class ClusterRestore {
+    /** A claim without a mark makes the shard's first owner announce a possible loss: that of the events since the backup. */
+    private static final String CLAIM = "owner/0000000001_restore";
+
+    private final ObjectStore backup;
+    private final ObjectStore target;
+    private final Options options;
+    private final Consumer<String> progress;
+    private final TierMirror mirror;
+
+    /**
+     * @param scratch a directory for files on their way
+     * @param progress is told of damage, and now and then how far a long copy is, in words
+     */
+    public ClusterRestore(
+            ObjectStore backup, ObjectStore target, Options options, Path scratch, Consumer<String> progress) {
+        this.backup = backup;
+        this.target = target;
+        this.options = options;
+        this.progress = progress;
+        mirror = new TierMirror(backup, target, options, scratch, progress);
+    }
+
+    /** @throws IOException if a store fails, or as {@link Refused} */
+    public Outcome run() throws IOException {
+        mirror.checkTarget(mirror.note());
+        TierContents contents = TierContents.of(backup);
+        List<StreamRecord> records =
+                contents.streams().stream().map(TierContents.Held::record).toList();
+        checkSource(contents, records);
+        checkDamage();
+
+        InitNote note = new InitNote(
+                options.source(),
+                "",
+                options.cluster(),
+                options.shards(),
+                State.COPYING,
+                true,
+                UUID.randomUUID().toString());
+        mirror.write(note);
+        Map<String, Stored> wanted = wanted(contents);
+        if (!mirror.run(wanted, note)) {
+            throw new IOException("objects have left the backup during this run");
+        }
+        mirror.checkCopy(wanted);
+        for (int shard = 0; shard < options.shards(); shard++) {
+            target.putText(TierMirror.folder(shard) + CLAIM, "{}\n", mirror.file());
+        }
+        mirror.markFormat();
+        mirror.checkStill(note);
+        mirror.write(note.in(State.WITH_GAP));
+        return mirror.outcome(State.WITH_GAP, (int) records.stream()
+                .filter(record -> !record.id().name().isHidden())
+                .count());
+    }
+
+    private void checkSource(TierContents contents, List<StreamRecord> records) throws IOException {
+        if (TierContents.isOfCluster(backup) || !contents.claims().isEmpty()) {
+            throw new Refused(options.source()
+                    + " is a tier, not a backup of `tidemark backup`. Copy the tier of a single server with"
+                    + " `tidemark cluster init`; start nodes on a copy of a cluster's with --take-prefix");
+        }
+        if (records.isEmpty()) {
+            throw new Refused("there is no backup with a stream in " + options.source());
+        }
+        TierMirror.refuse(
+                records, record -> record.id().generation().isAdopted(), "a cluster has no adopted streams: ");
+        TierMirror.refuse(
+                records,
+                record -> record.fixed().spread() > options.shards(),
+                "cluster.shards is " + options.shards()
+                        + ", but each member of a spread stream needs a shard of its own: ");
+    }
+
+    private void checkDamage() throws IOException {
+        BackupCheck check = new BackupCheck(backup);
+        List<String> damage = new ArrayList<>(check.unrecorded());
+        int unused = check.run(
+                null,
+                checked -> checked.damage()
+                        .forEach(what -> damage.add(checked.stream().name() + ": " + what)));
+        damage.forEach(progress);
+        if (!damage.isEmpty() && !options.acceptsLoss()) {
+            throw new Refused("the backup is damaged, and nothing was copied; use another one, or add --accept-loss");
+        }
+    }
+
+    /** The backup's objects that count, by their names in the target. */
+    private Map<String, Stored> wanted(TierContents contents) throws IOException {
+        Map<String, Stored> wanted = new TreeMap<>();
+        Set<StreamId> spread = new HashSet<>();
+        int membersMax = 0;
+        for (TierContents.Held stream : contents.streams()) {
+            int members = stream.record().fixed().spread();
+            if (members > 1) {
+                spread.add(stream.record().id());
+                membersMax = Math.max(membersMax, members);
+            } else {
+                add(stream, 0, "", wanted);
+            }
+        }
+        for (int member = 0; member < membersMax; member++) {
+            MemberStore part = new MemberStore(backup, member);
+            for (TierContents.Held stream : TierContents.of(part).streams()) {
+                if (spread.contains(stream.record().id())) {
+                    add(stream, member, part.folder(), wanted);
+                }
+            }
+        }
+        return wanted;
+    }
+
+    /** @param folder the part of the backup that has the stream's objects */
+    private void add(TierContents.Held stream, int member, String folder, Map<String, Stored> wanted) {
+        String shard = TierMirror.folder(Spread.shardOf(stream.record().id().name(), member, options.shards()));
+        stream.objects()
+                .forEach(object ->
+                        wanted.put(shard + object.name(), new Stored(folder + object.name(), object.bytes())));
+    }
+}

@@ -1,0 +1,190 @@
+package dev.tidemark.cluster.init;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.cluster.LocalShards;
+import dev.tidemark.cluster.init.ClusterInit.Options;
+import dev.tidemark.cluster.init.ClusterInit.Outcome;
+import dev.tidemark.cluster.init.ClusterInit.Refused;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.ObjectStore.Stored;
+import dev.tidemark.tier.SideBySide;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The tier of a cluster before its first start, while one run copies objects there. Blocks. */
+final class TierMirror {
+    private static final long LARGE_BYTES = 1 << 20;
+    private static final int NAMES_MAX = 100;
+    private static final long PROGRESS_BYTES = 1L << 30;
+    private static final int PROGRESS_OBJECTS = 5_000;
+
+    private final ObjectStore source;
+    private final ObjectStore target;
+    private final Options options;
+    private final Path scratch;
+    private final Consumer<String> progress;
+
+    private int copied;
+    private long copiedBytes;
+    private int removed;
+
+    TierMirror(ObjectStore source, ObjectStore target, Options options, Path scratch, Consumer<String> progress) {
+        this.source = source;
+        this.target = target;
+        this.options = options;
+        this.scratch = scratch;
+        this.progress = progress;
+    }
+
+    /** The note of earlier runs; null if there is none. */
+    @Nullable
+    InitNote note() throws IOException {
+        List<Stored> claims = withoutMarks("cluster/");
+        if (claims.stream().anyMatch(claim -> !claim.name().equals(InitNote.NAME))) {
+            throw new Refused("tier.url: a cluster has used this tier already, and nothing can be added to it;"
+                    + " copy to an empty tier.url, for a cluster with an empty Redis");
+        }
+        return claims.isEmpty() ? null : InitNote.read(target, claims.get(0));
+    }
+
+    /** Refuses a tier that has anything but an earlier run's copy of the same source. */
+    void checkTarget(@Nullable InitNote before) throws IOException {
+        if (before == null) {
+            for (String used : List.of("owner/", "s/", "shard-")) {
+                List<Stored> found = target.list(used);
+                if (!found.isEmpty()) {
+                    throw new Refused("tier.url isn't empty: it has "
+                            + found.get(0).name() + "; the cluster needs a tier.url of its own");
+                }
+            }
+        } else if (!before.source().equals(options.source())) {
+            throw new Refused("tier.url has a copy of " + before.source()
+                    + "; go on with that --from, or copy to an empty tier.url");
+        } else if (!before.cluster().equals(options.cluster()) || before.shards() != options.shards()) {
+            throw new Refused("tier.url has a copy for the cluster '" + before.cluster() + "' with " + before.shards()
+                    + " shards; use that cluster.name and cluster.shards, or an empty tier.url");
+        }
+    }
+
+    /** Refuses the copy if a cluster can't have some of the streams, and names those. */
+    static void refuse(List<StreamRecord> records, Predicate<StreamRecord> unfit, String why) throws Refused {
+        List<String> names = records.stream()
+                .filter(unfit)
+                .map(record -> record.id().name().value())
+                .distinct()
+                .toList();
+        if (!names.isEmpty()) {
+            int shown = Math.min(NAMES_MAX, names.size());
+            throw new Refused(why
+                    + String.join(", ", names.subList(0, shown))
+                    + (shown == names.size() ? "" : ", and " + (names.size() - shown) + " more"));
+        }
+    }
+
+    static String folder(int shard) {
+        return LocalShards.folder(shard) + "/";
+    }
+
+    /** Removes what doesn't count any more, and copies what is missing. False if the server has removed some of that meanwhile. */
+    boolean run(Map<String, Stored> wanted, InitNote note) throws IOException {
+        List<Stored> there = withoutMarks("shard-");
+        checkStill(note);
+        List<Stored> needless = there.stream()
+                .filter(object -> !wanted.containsKey(object.name()))
+                .toList();
+        SideBySide.run(
+                target,
+                needless,
+                object -> {
+                    target.delete(object.name());
+                    return object;
+                },
+                object -> removed += object.name().contains("/s/") ? 1 : 0);
+        List<Map.Entry<String, Stored>> missing = missing(wanted, there);
+        SideBySide.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
+            if (bytes >= 0) {
+                boolean passes = (copiedBytes + bytes) / PROGRESS_BYTES > copiedBytes / PROGRESS_BYTES;
+                copied++;
+                copiedBytes += bytes;
+                if (passes || copied % PROGRESS_OBJECTS == 0) {
+                    progress.accept(copied + " of " + missing.size() + " objects are copied");
+                }
+            }
+        });
+        return copied == missing.size();
+    }
+
+    private static List<Map.Entry<String, Stored>> missing(Map<String, Stored> wanted, List<Stored> listing) {
+        Set<Stored> there = new HashSet<>(listing);
+        return wanted.entrySet().stream()
+                .filter(one ->
+                        !there.contains(new Stored(one.getKey(), one.getValue().bytes())))
+                .toList();
+    }
+
+    /** Gives the number of bytes; -1 if the object has left the source. */
+    private long copy(Map.Entry<String, Stored> one) throws IOException {
+        Stored object = one.getValue();
+        try {
+            target.copy(source, object, one.getKey(), file());
+            return object.bytes();
+        } catch (IOException e) {
+            if (source.list(object.name()).contains(object)) {
+                throw e;
+            }
+            return -1;
+        }
+    }
+
+    void checkCopy(Map<String, Stored> wanted) throws IOException {
+        List<Stored> there = withoutMarks("shard-");
+        if (there.size() != wanted.size() || !missing(wanted, there).isEmpty()) {
+            throw new IOException("tier.url doesn't list exactly what was copied there");
+        }
+    }
+
+    /** Keeps out the nodes that can't read what was copied. The mark of the whole tier proves those of the shards. */
+    void markFormat() throws IOException {
+        int format = FormatMark.of(source);
+        if (format > FormatMark.of(target)) {
+            for (int shard = 0; shard < options.shards(); shard++) {
+                FormatMark.write(target, folder(shard), format, file());
+            }
+            FormatMark.write(target, format, file());
+        }
+    }
+
+    private List<Stored> withoutMarks(String prefix) throws IOException {
+        return target.list(prefix).stream()
+                .filter(object -> !FormatMark.isMark(object.name()))
+                .toList();
+    }
+
+    /** Refuses to go on if a node or another run has begun. */
+    void checkStill(InitNote note) throws IOException {
+        if (!note.equals(note())) {
+            throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
+        }
+    }
+
+    void write(InitNote note) throws IOException {
+        target.putText(InitNote.NAME, note.format(), file());
+    }
+
+    Path file() {
+        return scratch.resolve(UUID.randomUUID() + ".part");
+    }
+
+    Outcome outcome(InitNote.State state, int streams) {
+        return new Outcome(state, streams, copied, copiedBytes, removed);
+    }
+}
