@@ -2634,6 +2634,7 @@ components:
         format:
           description: The format of the stored data. Null while object storage is unreachable.
           type: [integer, 'null']
+          format: int64
         problems:
           description: Sentences for people. The last one says why the shards aren't settled, unless an earlier one does.
           type: array
@@ -2662,12 +2663,13 @@ components:
         reads_format:
           description: The newest format that it reads.
           type: integer
+          format: int64
         state:
           type: string
           enum: [joining, serving, draining, drained, stopping, unfit, silent, dead]
         shards:
           type: array
-          items: {type: integer}
+          items: {type: integer, minimum: 0, maximum: 255}
         may_stop: {type: boolean}
         reason:
           description: Why the node may be stopped now, or why not.
@@ -2678,7 +2680,7 @@ components:
       required: [shard, owner, interim, fold_lag_ms, tier_lag_ms]
       additionalProperties: false
       properties:
-        shard: {type: integer}
+        shard: {type: integer, minimum: 0, maximum: 255}
         owner:
           description: The name of the node that serves the shard.
           type: [string, 'null']

@@ -7,9 +7,9 @@ import dev.tidemark.cluster.ClusterStatus.TierLook;
 import dev.tidemark.cluster.NodeStatus.Contact;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
-import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -36,6 +36,7 @@ public final class NodeAdmin implements ClusterAdmin {
     private final Map<Integer, Backend> served;
     private final Health health;
     private final ClusterFormat format;
+    private final WorkerExecutor tierWorker;
 
     /** The last look into the tier. Callers share one that is under way, so a silent tier holds only one thread. Guarded by this. */
     private Future<Integer> look = Future.succeededFuture();
@@ -50,6 +51,7 @@ public final class NodeAdmin implements ClusterAdmin {
         this.health = health;
         this.format = format;
         callers = CallerContext.of(vertx);
+        tierWorker = vertx.createSharedWorkerExecutor("tidemark-tier-look", 1, 1, TimeUnit.HOURS);
     }
 
     @Override
@@ -92,7 +94,7 @@ public final class NodeAdmin implements ClusterAdmin {
 
     private synchronized Future<TierLook> lookAtTier() {
         if (look.isComplete()) {
-            look = TierStart.onWorker(vertx, format::stored);
+            look = tierWorker.executeBlocking(format::stored);
         }
         return callers.here(look)
                 .timeout(TIER_MS, TimeUnit.MILLISECONDS)

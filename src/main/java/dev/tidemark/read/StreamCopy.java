@@ -69,13 +69,15 @@ public final class StreamCopy {
     }
 
     private Supplier<byte[]> pieces() throws IOException {
-        int needed = source.stream().name().isJournal() ? FormatMark.neededFor(copy.record()) : 1;
-        if (needed > Math.max(format, StoredFormat.GROUPS)) {
-            // That client wouldn't mark its backup, and an older server would take the journal for damaged.
+        boolean isJournal = source.stream().name().isJournal();
+        int needed = FormatMark.neededFor(copy.record());
+        if (needed > Math.max(format, isJournal ? StoredFormat.GROUPS : StoredFormat.PIECES)) {
+            // That client wouldn't mark its backup, and an older server would misread the events.
             throw new Problem(
                     Problem.Kind.CONFLICT,
-                    "the groups of this stream have format " + needed + ", and this backup command reads formats up to "
-                            + format + "; use the command of the server's version");
+                    (isJournal ? "the groups of this stream have" : "this stream has") + " format " + needed
+                            + ", and this backup command reads formats up to " + format
+                            + "; use the command of the server's version");
         }
         boolean plain = format < StoredFormat.BLOCKS;
         if (plain) {

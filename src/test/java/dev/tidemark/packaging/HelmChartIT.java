@@ -14,7 +14,9 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,7 +103,23 @@ class HelmChartIT {
         assertEquals(201, appended.status(), appended::text);
         assertEquals(all.subList(last - 3, last), lines(pod, "tail", "-n", "3"));
         assertEquals(all, lines(pod, "read"));
-        assertEquals(all, lines(pod, "read", "--follow", "--limit", "" + last));
+        HttpRequest follow = api.request("/v1/streams/orders/events?after=earliest")
+                .header("Authorization", "Bearer " + token)
+                .header("Accept", "text/event-stream")
+                .build();
+        try (Stream<String> lines = HttpClient.newHttpClient()
+                .sendAsync(follow, HttpResponse.BodyHandlers.ofLines())
+                .join()
+                .body()) {
+            assertEquals(
+                    all,
+                    lines.filter(line -> line.contains("\"data\":"))
+                            .limit(last)
+                            .map(line -> new JsonObject(line.substring(line.indexOf('{')))
+                                    .getValue("data")
+                                    .toString())
+                            .toList());
+        }
         for (String host : List.of("tidemark:8440", "tidemark.default.svc.cluster.local:8440", "other.example.org")) {
             try (Socket socket = new Socket(
                     URI.create(pod.url()).getHost(), URI.create(pod.url()).getPort())) {

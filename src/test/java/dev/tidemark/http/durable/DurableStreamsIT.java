@@ -36,6 +36,8 @@ class DurableStreamsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of(
             "TIDEMARK_RESP_PORT", "" + RESP_PORT,
+            "TIDEMARK_RESP_WRITE", "true",
+            "TIDEMARK_RESP_EXPIRE", "apply",
             "TIDEMARK_LIMITS_EVENT_BYTES", "1KiB",
             "TIDEMARK_LIMITS_SUBSCRIPTIONS", "3",
             "TIDEMARK_HTTP_ALLOWED_ORIGINS", "https://app.example.org"));
@@ -58,7 +60,7 @@ class DurableStreamsIT {
         assertEquals(List.of(1, 2, 3), group.rest());
         assertEquals(List.of("1", "2", "3"), api.payloads(Api.stream("orders/eu") + "/events"));
         try (PlainRedis redis = PlainRedis.at(RESP_PORT)) {
-            assertEquals(3L, redis.call("XLEN", "orders/eu"));
+            assertEquals("3", redis.call("XLEN", "orders/eu"));
         }
 
         var waiting = stream.later("GET", "live=long-poll&offset=" + third.offset(), new byte[0]);
@@ -228,8 +230,8 @@ class DurableStreamsIT {
         assertEquals("2999-01-01T00:00:00Z", at("fixed").head().header("Stream-Expires-At"));
 
         try (PlainRedis redis = PlainRedis.at(RESP_PORT)) {
-            assertEquals(1L, redis.call("PERSIST", "fixed"));
-            assertEquals(-1L, redis.call("TTL", "fixed"));
+            assertEquals("1", redis.call("PERSIST", "fixed"));
+            assertEquals("-1", redis.call("TTL", "fixed"));
         }
         assertEquals("", at("fixed").head().header("Stream-Expires-At"));
     }
