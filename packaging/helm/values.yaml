@@ -30,7 +30,7 @@ tokensSecret: tidemark-tokens
 # A Secret whose keys appear as files in /etc/tidemark/files, such as certificates.
 filesSecret: ""
 
-# Names by which clients call, besides those of the Service, such as that of an ingress.
+# Names by which clients call, besides those of the Service, such as the host name of an ingress.
 hosts: []
 
 # The port for Redis clients, 8442.

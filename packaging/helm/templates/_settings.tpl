@@ -7,6 +7,16 @@
 {{- if or (dig "cluster" "secret" "" $given) (dig "redis" "url" "" $given) -}}
 {{- fail "settings.cluster.secret and settings.redis.url would be in a ConfigMap; put TIDEMARK_CLUSTER_SECRET and TIDEMARK_REDIS_URL into envSecret" -}}
 {{- end -}}
+{{- if and (not .Values.cluster.enabled) (ne (int .Values.cluster.nodes) 3) -}}
+{{- fail "cluster.nodes is set, but cluster.enabled isn't; pass the cluster's values to each upgrade, with -f" -}}
+{{- end -}}
+{{- if or (dig "http" "port" "" $given) (dig "resp" "port" "" $given) -}}
+{{- fail "the ports are 8440 and 8442; leave out settings.http.port and settings.resp.port, and use resp: true" -}}
+{{- end -}}
+{{/* Helm reads on and off as booleans. */}}
+{{- if kindIs "bool" (dig "redis" "pack" "" $given) -}}
+{{- $_ := set $given.redis "pack" (ternary "on" "off" $given.redis.pack) -}}
+{{- end -}}
 
 {{- $name := include "tidemark.name" . -}}
 {{- $local := printf "%s.%s" $name .Release.Namespace -}}

@@ -2650,7 +2650,9 @@ components:
       required: [name, id, url, version, reads_format, state, shards, may_stop, reason]
       additionalProperties: false
       properties:
-        name: {type: string}
+        name:
+          description: Its `cluster.node`, or its id if another running node has that name too.
+          type: string
         id:
           description: Another one after each start.
           type: string

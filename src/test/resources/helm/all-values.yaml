@@ -1,5 +1,5 @@
 image: {repository: registry.example.org/tidemark, tag: "1", pullPolicy: Always, pullSecrets: [registry]}
-cluster: {nodes: 5, name: events, shards: 24}
+cluster: {name: events, shards: 24}
 tierUrl: s3://my-bucket/tidemark?region=eu-central-1
 envSecret: tidemark-env
 tokensSecret: ""
@@ -7,6 +7,7 @@ filesSecret: tidemark-files
 hosts: [events.example.org]
 resp: true
 settings:
+  redis: {pack: off}
   auth: {jwt: {key: /etc/tidemark/files/jwt.pem}}
   http: {tls: {certificate: /etc/tidemark/files/tls.crt, key: /etc/tidemark/files/tls.key}}
 memoryMiB: 8192

@@ -60,6 +60,9 @@ final class ClusterCommand {
                             description = "Longest wait (default: ${DEFAULT-VALUE}). The drain goes on after it.")
                     String timeout) {
         long timeoutMs = timeoutMs(timeout);
+        if (node.isEmpty()) {
+            throw CommandFailure.usage("NODE is empty; 'tidemark cluster status' lists the nodes");
+        }
         print(server.ask(client -> {
             ClusterWatch watch = new ClusterWatch(client, terminal);
             if (undoes) {

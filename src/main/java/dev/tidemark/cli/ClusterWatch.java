@@ -11,6 +11,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,6 +68,9 @@ final class ClusterWatch {
                 throw CommandFailure.refused("the drain of " + name + " was undone, or the node has restarted");
             }
             int left = node.getJsonArray("shards").size();
+            if (!state.equals("drained") && status.isSettled()) {
+                return name + " keeps its shards: " + node.getString("reason");
+            }
             if (!state.equals("drained") || !status.isSettled()) {
                 return name + " has " + left + (left == 1 ? " shard" : " shards") + " left";
             }
@@ -93,14 +97,14 @@ final class ClusterWatch {
     }
 
     /**
-     * Notes each change on the way. The node that is asked may be unreachable meanwhile, because it may be the one that restarts.
+     * Notes each new state on the way. The node that is asked may be unreachable meanwhile, because it may be the one that restarts.
      *
      * @param missing gives what hasn't come about yet, in words; empty at the end
      */
     @CanIgnoreReturnValue
     private ClusterTables await(long timeoutMs, Function<ClusterTables, String> missing) {
         long beganNs = System.nanoTime();
-        for (String before = ""; ; Terminal.pause(PAUSE_MS)) {
+        for (Set<String> noted = new HashSet<>(); ; Terminal.pause(PAUSE_MS)) {
             boolean isLate = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs) >= timeoutMs;
             String now;
             try {
@@ -119,10 +123,9 @@ final class ClusterWatch {
                 }
                 now = client + " doesn't respond yet";
             }
-            if (!now.equals(before)) {
+            if (noted.add(now)) {
                 terminal.note(now);
             }
-            before = now;
         }
     }
 }

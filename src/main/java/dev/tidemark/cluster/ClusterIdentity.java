@@ -68,8 +68,11 @@ public final class ClusterIdentity {
                 .findAny()
                 .orElse("");
         if (id.isEmpty() && !node.id.isEmpty()) {
-            throw new IllegalStateException("this isn't the tier of the cluster on " + node.redis
-                    + "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted");
+            throw new IllegalStateException(
+                    "this isn't the tier of the cluster on " + node.redis
+                            + (hasNote
+                                    ? "; a restored or copied tier needs an empty Redis, or another redis.prefix"
+                                    : "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted"));
         }
         claims.values().forEach(claim -> check(claim, moves));
         if (claims.isEmpty() && note != null) {

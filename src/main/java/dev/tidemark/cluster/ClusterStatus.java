@@ -74,6 +74,21 @@ final class ClusterStatus {
         return owner == null ? null : owner.lags(shard);
     }
 
+    private boolean isMoving(int shard) {
+        return nodes.stream()
+                .anyMatch(node -> !node.isGone()
+                        && (node.line().changing().containsKey(shard)
+                                || node.line().prepared().containsKey(shard)));
+    }
+
+    /** A node's name, or its id if another running node has that name too. */
+    private String label(NodeStatus node) {
+        boolean isShared = nodes.stream()
+                .anyMatch(other ->
+                        !other.equals(node) && other.name().equals(node.name()) && other.state() != State.DEAD);
+        return isShared && node.state() != State.DEAD ? node.member().id() : node.name();
+    }
+
     private boolean isInterim(int shard) {
         Health.Lags lags = lags(shard);
         return lags != null && lags.isInterim();
@@ -106,7 +121,7 @@ final class ClusterStatus {
 
     /** The reason why shards are still to move. */
     String unsettled() {
-        List<Integer> unserved = shards(shard -> owner(shard) == null);
+        List<Integer> unserved = shards(shard -> owner(shard) == null && !isMoving(shard));
         List<Integer> interim = shards(this::isInterim);
         return first(
                 redisTrouble(),
@@ -129,11 +144,8 @@ final class ClusterStatus {
                 .filter(NodeStatus::takesShards)
                 .mapToInt(node -> node.shards().size())
                 .summaryStatistics();
-        boolean changes = nodes.stream()
-                .anyMatch(node -> !node.isGone() && !node.line().changing().isEmpty());
-        return changes || (loads.getCount() > 0 && loads.getMax() - loads.getMin() > 1)
-                ? "shards are moving, to spread them evenly"
-                : "";
+        boolean changes = !shards(this::isMoving).isEmpty();
+        return changes || (loads.getCount() > 0 && loads.getMax() - loads.getMin() > 1) ? "shards are moving" : "";
     }
 
     /** The reason why a node's shards can't go to others. */
@@ -215,7 +227,7 @@ final class ClusterStatus {
         NodeReport report = node.report();
         String stays = whyNoStop(node);
         return JsonObject.of(
-                "name", node.name(),
+                "name", label(node),
                 "id", node.member().id(),
                 "url", node.line().clientUrl(),
                 "version", report == null ? null : report.version(),
@@ -232,7 +244,7 @@ final class ClusterStatus {
         Health.Lags lags = lags(shard);
         return JsonObject.of(
                 "shard", shard,
-                "owner", owner == null ? null : owner.name(),
+                "owner", owner == null ? null : label(owner),
                 "interim", lags == null ? null : lags.isInterim(),
                 "fold_lag_ms", lags == null ? null : lags.foldMs(),
                 "tier_lag_ms", lags == null || lags.isInterim() ? null : lags.tierMs());

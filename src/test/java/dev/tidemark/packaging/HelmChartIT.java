@@ -154,6 +154,8 @@ class HelmChartIT {
             cluster.enabled=true,tierUrl=s3://a/b        | a cluster needs envSecret
             tokensSecret=                                | name a Secret with tokens
             settings.redis.url=redis://a                 | into envSecret
+            cluster.nodes=5                              | but cluster.enabled
+            settings.http.port=9000                      | the ports are 8440
             replicas=3                                   | replicas
             memoryMiB=100                                | memoryMiB
             terminationGracePeriodSeconds=30             | terminationGracePeriodSeconds
@@ -172,7 +174,7 @@ class HelmChartIT {
 
     @Test
     void aSingleServerKeepsItsEventsOnItsVolume() throws Exception {
-        JsonObject spec = install("StatefulSet");
+        JsonObject spec = install("StatefulSet", "--set", "settings.redis.pack=false");
         for (int last = 10; last <= 20; last += 10) {
             try (Pod pod = new Pod("tidemark-0", spec, dir, sources)) {
                 pod.awaitReady();

@@ -273,6 +273,9 @@ public final class Front {
             if (leftNs == 0) {
                 // No shard has seen a request whose body still comes.
                 leftNs = shards.isHere(shard) || exchange.body.isUnderWay() ? 0 : nowNs | 1;
+            } else if (exchange.target.isDurable() && exchange.isAnswering() && exchange.onInputEnd != null) {
+                // The protocol's clients reconnect after a response that has ended, and give up after one that broke.
+                exchange.onInputEnd.run();
             } else if (nowNs - leftNs >= LEFT_NS) {
                 exchange.body.release();
                 exchange.refuse(ForwardedRequest.brokenOff(shard));

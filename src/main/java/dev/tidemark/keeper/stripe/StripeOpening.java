@@ -176,13 +176,26 @@ public final class StripeOpening {
                                 context.stripe,
                                 archived.watermark(),
                                 lost);
-                        mint.startAfter(lost);
-                        return appender.fence(context.stripe, mint.next(reservation.mintFromMs()));
+                        return fenceAtLoss(there);
                     }
                     return reservation.needsFence(context.stream.createdHere()) || before.happened()
                             ? appender.fence(context.stripe, mint.fence(reservation.startMs()))
                             : Future.succeededFuture();
                 }));
+    }
+
+    /**
+     * Puts the key's position at the end of the loss if that shuts out all earlier writers, and otherwise above. The next opening takes that
+     * position for the loss's end. A gap that grew each time would be news to readers who have passed it.
+     */
+    private Future<Void> fenceAtLoss(LiveLogState there) {
+        mint.startAfter(lost);
+        Position end = Mint.isFence(lost) ? lost.previous() : lost;
+        boolean isEnough = !before.happened()
+                && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
+                && !end.isBefore(there.lastGenerated())
+                && end.isAfter(Position.max(archived.watermark(), there.last()));
+        return appender.fence(context.stripe, isEnough ? end : mint.next(reservation.mintFromMs()));
     }
 
     /** The ordinal of the newest entry in Redis; 0 if there is none, if that isn't ours, or if nothing depends on it. */

@@ -11,6 +11,7 @@ import dev.tidemark.support.Prometheus;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -135,11 +136,23 @@ class ClusterStatusIT {
     @Order(4)
     void aDrainIsRefusedForTheLastNodeAndCanBeUndone() {
         assertRefused(404, "the nodes are node-0, node-1, node-2", drain("PUT", "node-7"));
+        List<Stream<String>> readers = new ArrayList<>();
+        for (int i = 0; i < LocalCluster.SHARDS; i++) {
+            DurableAt stream = new DurableAt(asked.url(), "answer-" + i);
+            stream.put(DurableAt.TEXT, "a").expect(201);
+            if (!cluster.owner(stream.name()).name().equals("node-2")) {
+                readers.add(stream.events("-1").body());
+            }
+        }
         assertEquals(204, drain("PUT", "node-0").status());
         assertEquals(204, drain("PUT", "node-1").status());
         assertRefused(409, "no other node could take its shards: node-0 is drain", drain("PUT", "node-2"));
         assertEquals(0, run("drain", "node-1").exit());
         assertShows("node-0 +drained +\\S+ +0 +yes", "node-2 +serving +\\S+ +6 +no: no other node");
+        // Event streams of the Durable Streams protocol end without a broken connection, here and through another node.
+        assertEquals(
+                List.of(true, true, true, true),
+                readers.stream().map(lines -> lines.toList().contains("data:a")).toList());
         assertEquals(6, asked.payloads("/v1/streams/jobs/events").size());
 
         assertEquals(0, run("drain", "node-0", "--undo").exit());

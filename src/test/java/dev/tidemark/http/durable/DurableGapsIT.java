@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
 import java.io.IOException;
@@ -88,12 +89,23 @@ class DurableGapsIT {
         Command.run(List.of("restore", backup, "--data", dir.resolve("second").toString()))
                 .succeeded();
 
-        try (ServerProcess server = ServerProcess.start(dir.resolve("second"))) {
+        try (ServerProcess server = ServerProcess.start(
+                dir.resolve("second"),
+                Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "1KiB", "TIDEMARK_MEMORY_IDLE_AFTER", "1s"))) {
             assertTrue(new DurableAt(server.url(), "closed").get("").isClosed());
             DurableAt stream = new DurableAt(server.url(), "open");
             String resume = assertStops(stream, "saved");
             Reply atEnd = stream.get("offset=" + resume).expect(200);
             assertTrue(atEnd.isUpToDate());
+            for (int wakes = 0; wakes < 2; wakes++) {
+                Awaitility.await()
+                        .atMost(Duration.ofSeconds(40))
+                        .until(() -> Api.figure(server.api().get("/metrics").text(), "tidemark_streams_idle") == 2);
+                assertEquals(
+                        atEnd.offset(),
+                        stream.get("offset=" + atEnd.offset()).expect(200).offset(),
+                        "the gap has grown");
+            }
 
             var waiting = stream.later("GET", "live=long-poll&offset=" + atEnd.offset(), new byte[0]);
             String offset = stream.post(TEXT, "new").expect(204).offset();

@@ -1,0 +1,76 @@
+package dev.tidemark.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.backend.Health;
+import dev.tidemark.cluster.NodeStatus.Contact;
+import dev.tidemark.event.id.Problem;
+import io.vertx.core.json.JsonObject;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ClusterStatusTest {
+    /** @param line from its state to its offer */
+    private static NodeStatus node(String id, String line, Contact contact) {
+        NodeLine parsed = NodeLine.of("1 http://" + id + " " + line);
+        NodeReport report = new NodeReport(id, "1.0", parsed, List.of(), Map.of(0, new Health.Lags(false, 1, 2, "")));
+        assertEquals(report, NodeReport.of(new JsonObject(report.json().encode())));
+        return new NodeStatus(
+                new ClusterView.Member(id, parsed, contact == Contact.ENDED),
+                contact,
+                contact == Contact.REPORTED ? report : null);
+    }
+
+    private static NodeStatus node(String id, String line) {
+        return node(id, line, Contact.REPORTED);
+    }
+
+    private static ClusterStatus status(NodeStatus... nodes) {
+        return new ClusterStatus(
+                new ClusterView("a-00000001", 2, List.of(), 0), List.of(nodes), new ClusterStatus.TierLook(1, ""));
+    }
+
+    @Test
+    void aShardOnItsWayIsNoOutageButNotSettled() {
+        NodeStatus other = node("b-00000002", "accepting 1:1 - - -");
+        assertEquals(
+                "", status(node("a-00000001", "accepting 0:1 - - -"), other).unsettled());
+        assertEquals(
+                "shards are moving",
+                status(node("a-00000001", "accepting - 0:2 - -"), other).unsettled());
+        assertEquals(
+                "shards are moving",
+                status(node("a-00000001", "accepting - - 0:2 -"), other).unsettled());
+        assertEquals(
+                "no node serves the shards [0]",
+                status(node("a-00000001", "accepting - - - -"), other).unsettled());
+    }
+
+    @Test
+    void runningNodesThatShareANameAreKnownByTheirIds() {
+        NodeStatus first = node("a-00000001", "accepting 0:1 - - -");
+        NodeStatus second = node("a-00000002", "accepting 1:1 - - -");
+        ClusterStatus both = status(first, second);
+        assertEquals(
+                "a-00000002",
+                both.json("c").getJsonArray("shards").getJsonObject(1).getString("owner"));
+        assertEquals(second, both.find("a-00000002"));
+        assertTrue(assertThrows(Problem.class, () -> both.find("a")).detail().endsWith("a-00000001, a-00000002"));
+
+        ClusterStatus restarted = status(node("a-00000002", "accepting 1:1 - - -", Contact.ENDED), first);
+        assertEquals(first, restarted.find("a"));
+        assertEquals(
+                "a", restarted.json("c").getJsonArray("shards").getJsonObject(0).getString("owner"));
+    }
+
+    @Test
+    void anOlderNodeTakesShardsButHasNoDrain() {
+        NodeStatus newer = node("a-00000001", "accepting 0:1 - - -");
+        NodeStatus older = node("b-00000002", "accepting 1:1 - - -", Contact.OLDER);
+        assertEquals("", status(newer, older).whyNoDrain(newer));
+        assertTrue(status(newer, older).whyNoDrain(older).contains("SIGTERM"));
+    }
+}
