@@ -63,8 +63,18 @@ final class ProtocolLoads {
 
     double catchUps(Times times) throws IOException {
         try (Http http = new Http(port)) {
-            return perSecond(times, () -> catchUp(http));
+            double unused = catchUps(http, times.warmUpSeconds());
+            return catchUps(http, times.seconds());
         }
+    }
+
+    private static double catchUps(Http http, int seconds) throws IOException {
+        long from = System.nanoTime();
+        long count = 0;
+        do {
+            count += catchUp(http);
+        } while (System.nanoTime() - from < TimeUnit.SECONDS.toNanos(seconds));
+        return count * 1e9 / (System.nanoTime() - from);
     }
 
     private static long catchUp(Http http) throws IOException {
@@ -88,38 +98,25 @@ final class ProtocolLoads {
         try (Http http = new Http(port);
                 EventSources readers = new EventSources()) {
             readers.open(port, ROOT + "live?offset=now&live=sse", READERS, MARKER, events.bytesMin() / 2);
-            long[] published = {0};
-            double perSecond = perSecond(times, () -> {
-                long before = readers.total();
-                appendBatch(http, "live");
-                published[0] += BATCH;
-                readers.awaitEach(published[0] - WINDOW);
-                return readers.total() - before;
-            });
-            readers.awaitEach(published[0]);
-            if (readers.total() != published[0] * READERS) {
-                throw new IOException(readers.total() + " deliveries of " + published[0] + " events");
-            }
-            return perSecond;
+            double unused = deliver(http, readers, times.warmUpSeconds());
+            return deliver(http, readers, times.seconds());
         }
     }
 
-    /** A step of a load, which returns its events. */
-    private interface Step {
-        long take() throws IOException;
-    }
-
-    private static double perSecond(Times times, Step step) throws IOException {
-        double unused = repeat(times.warmUpSeconds(), step);
-        return repeat(times.seconds(), step);
-    }
-
-    private static double repeat(int seconds, Step step) throws IOException {
+    /** The time ends when the last reader has the last event. */
+    private double deliver(Http http, EventSources readers, int seconds) throws IOException {
         long from = System.nanoTime();
-        long count = 0;
+        long before = readers.total();
+        long published = before / READERS;
         do {
-            count += step.take();
+            appendBatch(http, "live");
+            published += BATCH;
+            readers.awaitEach(published - WINDOW);
         } while (System.nanoTime() - from < TimeUnit.SECONDS.toNanos(seconds));
-        return count * 1e9 / (System.nanoTime() - from);
+        readers.awaitEach(published);
+        if (readers.total() != published * READERS) {
+            throw new IOException(readers.total() + " deliveries of " + published + " events");
+        }
+        return (readers.total() - before) * 1e9 / (System.nanoTime() - from);
     }
 }

@@ -33,15 +33,21 @@ final class ProtocolRun {
             ProtocolLoads ours = new ProtocolLoads(tidemark.port(), options.payload());
             ProtocolLoads theirs = new ProtocolLoads(node.port(), options.payload());
             Load ownRoute = times -> ours.appends("/v1/streams/own/events", 201, times);
-            measure("single appends", ours::appends, theirs::appends, Map.of("Tidemark's own route", ownRoute));
-            measure("catch-up reads", ours::catchUps, theirs::catchUps, Map.of());
-            measure("1,000 SSE readers", ours::deliveries, theirs::deliveries, Map.of());
+            // Their difference is smaller than the noise of a few turns.
+            measure(
+                    "single appends",
+                    3 * options.rounds(),
+                    ours::appends,
+                    theirs::appends,
+                    Map.of("Tidemark's own route", ownRoute));
+            measure("catch-up reads", options.rounds(), ours::catchUps, theirs::catchUps, Map.of());
+            measure("1,000 SSE readers", options.rounds(), ours::deliveries, theirs::deliveries, Map.of());
         }
         return "The server for Node is " + DurableStreamsServer.version(installed)
                 + ". Figures are medians, with the lowest and highest ratio in brackets.\n\n" + table;
     }
 
-    private void measure(String title, Load face, Load node, Map<String, Load> others)
+    private void measure(String title, int rounds, Load face, Load node, Map<String, Load> others)
             throws IOException, InterruptedException {
         Map<String, Load> loads = new LinkedHashMap<>();
         loads.put(FACE, face);
@@ -54,9 +60,7 @@ final class ProtocolRun {
         }
         loads.put("the same again (control)", face);
         InTurns<String, Double> turns = InTurns.measure(
-                options.rounds(),
-                loads.keySet(),
-                side -> loads.getOrDefault(side, face).perSecond(options.times()));
+                rounds, loads.keySet(), side -> loads.getOrDefault(side, face).perSecond(options.times()));
         loads.keySet().stream()
                 .skip(1)
                 .forEach(side -> table.row(
