@@ -70,6 +70,7 @@ final class RandomRequests {
                 .path()
                 .replace("{stream}", encoded(any(STREAMS)))
                 .replace("{group}", oneIn(8) ? encoded(any(RUBBISH)) : "g")
+                .replace("{node}", oneIn(4) ? encoded(any(RUBBISH)) : "node-1")
                 .replace("{id}", encoded(oneIn(4) ? any(RUBBISH) : any(positions))));
         List<String> headers = new ArrayList<>();
         String separator = "?";

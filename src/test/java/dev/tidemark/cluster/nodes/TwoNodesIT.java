@@ -185,7 +185,7 @@ class TwoNodesIT {
                 .map(name -> name.group())
                 .toList();
         String metrics = send(200, to(first, "/metrics"));
-        assertEquals(2, names.size());
+        assertEquals(5, names.size());
         names.forEach(name -> assertTrue(metrics.contains("# HELP " + name + " "), name));
     }
 
