@@ -206,7 +206,8 @@ final class ClusterStatus {
                 "complete",
                 view.unheardMs() == 0
                         && tier.format() != null
-                        && nodes.stream().allMatch(node -> node.report() != null || node.isGone()),
+                        && nodes.stream()
+                                .allMatch(node -> node.report() != null || node.contact() == NodeStatus.Contact.ENDED),
                 "settled",
                 unsettled().isEmpty(),
                 "format",

@@ -1,6 +1,7 @@
 package dev.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -64,6 +65,16 @@ class ClusterStatusTest {
         assertEquals(first, restarted.find("a"));
         assertEquals(
                 "a", restarted.json("c").getJsonArray("shards").getJsonObject(0).getString("owner"));
+    }
+
+    @Test
+    void theStatusIsIncompleteWhileANodeIsSilentAlsoAfterItHasLostItsShards() {
+        NodeStatus owner = node("a-00000001", "accepting 0:2,1:2 - - -");
+        NodeStatus ended = node("b-00000002", "accepting 1:1 - - -", Contact.ENDED);
+        assertTrue(status(owner, ended).json("c").getBoolean("complete"));
+        assertFalse(status(owner, new NodeStatus(ended.member(), Contact.SILENT, null))
+                .json("c")
+                .getBoolean("complete"));
     }
 
     @Test
