@@ -7,11 +7,16 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -183,6 +188,21 @@ public final class FakeServer implements AutoCloseable {
         }
         streams.clear();
         done(server.close());
+        awaitClosedPort();
+    }
+
+    /** The socket of a closed server takes connections until its selector has let go of it. */
+    private void awaitClosedPort() {
+        for (int tries = 0; tries < 1_000; tries++) {
+            try (Socket probe = new Socket()) {
+                probe.connect(new InetSocketAddress("127.0.0.1", port));
+            } catch (ConnectException refused) {
+                return;
+            } catch (IOException reset) {
+                // The socket is being closed.
+            }
+            LockSupport.parkNanos(1_000_000);
+        }
     }
 
     /** Ends all connections, in the middle of their answers. */
