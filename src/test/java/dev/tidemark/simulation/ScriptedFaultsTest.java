@@ -217,4 +217,80 @@ class ScriptedFaultsTest {
             }
         });
     }
+
+    private interface QuietScript {
+        void run(Site site, Writers writers, History stream) throws IOException;
+    }
+
+    /** Runs a script on a stream with one event that is idle after a second. No event may be lost, and no gap announced. */
+    private void staysWhole(QuietScript script) throws Exception {
+        Map<String, String> settings = Map.of(
+                "archive.young_bytes", "1KiB",
+                "fold_max_lag", "1s",
+                "memory.idle_after", "1s",
+                "streams.defaults.live_max_age", "2s");
+        Plan plan = new Plan(
+                Plan.Kind.SERVER,
+                Plan.Loss.NOTHING,
+                true,
+                true,
+                false,
+                false,
+                false,
+                settings,
+                List.of(StreamKind.QUIET));
+        Site site = new Site(world, plan, work);
+        Model model = new Model(world, plan, site);
+        Writers writers = new Writers(world, site, model);
+        world.time.host(() -> {
+            try {
+                site.start();
+                assertTrue(site.owner.await("the creation", writers.create(StreamKind.QUIET)));
+                History stream = model.look(StreamKind.QUIET);
+                assertTrue(site.owner.await("an append", writers.append(stream)));
+                script.run(site, writers, stream);
+                Future<Boolean> whole = new Readers(world, site).read(stream, Position.ZERO, false, View.LIVE, false);
+                assertTrue(site.owner.await("the read", whole) && whole.result());
+                return this;
+            } finally {
+                site.close();
+            }
+        });
+    }
+
+    private static void awaitIdle(Site site, History stream) throws IOException {
+        site.run(20_000);
+        assertTrue(site.owner.shard().streams().find(stream.kind.stream).isIdle());
+    }
+
+    @Test
+    void aStreamWhoseEventsMemoryHasSavedWakesWithoutAGap() throws Exception {
+        staysWhole((site, writers, stream) -> {
+            assertTrue(site.owner.await("a flood", writers.flood(stream)));
+            site.run(2_000);
+            assertTrue(site.owner.await("an append", writers.append(stream)));
+            world.redis.restore(new FakeLiveLog().image());
+            awaitIdle(site, stream);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7})
+    void aStreamWhoseFirstMoveHasFailedIsIdleWithoutAGap(int soundForces) throws Exception {
+        staysWhole((site, writers, stream) -> {
+            // Small folds, until the recent part is large enough to move and the disk has failed at that.
+            for (int i = 0; i < 20; i++) {
+                assertTrue(site.owner.await("an append", writers.append(stream)));
+                assertTrue(site.owner.await("a fold", writers.fold(stream)));
+                world.soundForces = soundForces;
+                world.failingForcesPercent = 100;
+                site.run(1_000);
+                world.failingForcesPercent = 0;
+                site.run(1_000);
+            }
+            awaitIdle(site, stream);
+            site.kill(false);
+            site.start();
+        });
+    }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
@@ -105,10 +106,20 @@ final class Moves {
         }
         Summary summary = Summary.decode(row.summary);
         var unused = parts(row).folder();
-        if (isOpen(row, summary)) {
-            raiseIfCopied(row);
-        } else if (isLarge(summary)) {
-            move(row);
+        try {
+            if (isOpen(row, summary)) {
+                raiseIfCopied(row);
+            } else if (isLarge(summary)) {
+                move(row);
+            }
+        } catch (ArchiveException e) {
+            // An open move keeps the stream awake, so it can't wait for the next fold.
+            if (row.isYoung() && isOpen(row, Summary.decode(row.summary))) {
+                synchronized (this) {
+                    open.add(row);
+                }
+            }
+            throw e;
         }
     }
 

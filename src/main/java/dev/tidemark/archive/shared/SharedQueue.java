@@ -462,6 +462,11 @@ public final class SharedQueue implements YoungStreams {
         if (row == null || !row.isYoung()) {
             return CompletableFuture.completedFuture(null);
         }
+        if (row.mayHaveFolder && !row.hasFolder()) {
+            // A start would take what a failed move has left for a direct stream, and its missing keys for a loss.
+            folders.remove(stream);
+            row.mayHaveFolder = false;
+        }
         new ArchiveParts(this, row, stream).checkEnd();
         Summary now = Summary.decode(row.summary);
         if (now.provenOrdinal() == 0) {

@@ -45,6 +45,10 @@ public final class Reconnect {
     private long lackingSince = -1;
 
     private boolean hasLess;
+    /** The last fence if it was an ordinary id; else {@link Position#ZERO}. */
+    private Position evidence = Position.ZERO;
+    /** True if the next fence needn't tell of a loss. */
+    private boolean isArchived;
 
     Reconnect(StripeContext context, StripeMemory memory) {
         this.context = context;
@@ -91,11 +95,15 @@ public final class Reconnect {
                     hasLess = hasLess(there, lastEntry);
                     lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
                     // An ordinary id tells the next start that something is missing below it, until an event follows.
-                    Position fence = hasLess || lossPending ? context.mint.next(0) : context.mint.fence(0);
+                    boolean tells = (hasLess || lossPending) && !isArchived;
+                    Position fence = tells ? context.mint.next(0) : context.mint.fence(0);
+                    evidence = tells ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
                 .compose(fence -> context.read(appender, lastEntry, fence, found::add))
                 .map(read -> {
+                    lackingSince = isArchived ? -1 : lackingSince;
+                    isArchived = false;
                     refusal = null;
                     trouble = "";
                     context.loop.counters.stuck.resumed(context.stripe);
@@ -110,6 +118,12 @@ public final class Reconnect {
         boolean newestIsGone =
                 lastEntry.isAfter(memory.watermark()) && there.last().isBefore(lastEntry);
         return !there.exists() || there.lastGenerated().isBefore(known) || newestIsGone;
+    }
+
+    /** Notes that the archive has all events for good. True if the key still tells of a loss, which the next fence then ends. */
+    boolean outdateEvidence() {
+        isArchived = evidence.isAfter(memory.lastEvent());
+        return isArchived;
     }
 
     /** True if the last try found that Redis has less than was acknowledged. */

@@ -493,10 +493,17 @@ public final class StripeKeeper extends StripeOwner {
         if (folded == null) {
             return state == State.COLD && stream.isUnopened();
         }
-        return state == State.OPEN
+        boolean isArchived = state == State.OPEN
                 && memory.window() == null
                 && !memory.lastEvent().isAfter(folded)
                 && !stream.lostAtEnd().isAfter(lostThrough);
+        if (isArchived && reconnect.outdateEvidence()) {
+            // The key of an idle stream may stay, and its next opening would announce a gap.
+            part();
+            tryResume();
+            return false;
+        }
+        return isArchived;
     }
 
     // ---- for the fold ----

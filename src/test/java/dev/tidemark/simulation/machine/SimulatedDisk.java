@@ -68,7 +68,9 @@ final class SimulatedDisk extends Disk {
         if (!Files.exists(path)) {
             throw new NoSuchFileException(path.toString());
         }
-        if (world.failingForcesPercent > 0 && world.random.nextInt(100) < world.failingForcesPercent) {
+        if (world.failingForcesPercent > 0
+                && --world.soundForces < 0
+                && world.random.nextInt(100) < world.failingForcesPercent) {
             world.note("a force fails");
             throw new IOException("Input/output error");
         }

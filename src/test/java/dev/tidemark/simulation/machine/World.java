@@ -25,6 +25,9 @@ public final class World {
     public long bootId = 1;
     public long freeBytes = ROOMY_BYTES;
     public int failingForcesPercent;
+    /** Forces that succeed before that applies. */
+    public int soundForces;
+
     public int failingRequestsPercent;
 
     private final Consumer<String> lines;
