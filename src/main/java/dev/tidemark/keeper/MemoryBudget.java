@@ -15,6 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryBudget {
     private static final int RESERVE_PART = 8;
+    /** The part of the heap that streams may take before folded events give way to them. */
+    private static final int STREAMS_PART = 8;
+    /** The part of {@code memory.max} that folded events keep even then. */
+    private static final int KEPT_PART = 8;
+
     /** Bytes that a stripe may always try to add to Redis: Redis itself decides then. */
     private static final long SHARE_BYTES_MIN = 16 << 10;
 
@@ -26,6 +31,7 @@ public final class MemoryBudget {
 
     private final long bytesMax;
     private final long reserve;
+    private final long heapBytes = Runtime.getRuntime().maxMemory();
     private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
 
@@ -95,6 +101,15 @@ public final class MemoryBudget {
     /** Number of bytes that must be freed before {@code more} may come, with the reserve kept free; 0 or less if none. */
     long surplus(long more) {
         return bytes() + more - (bytesMax - reserve);
+    }
+
+    /**
+     * Number of bytes of folded events that should leave because there are very many streams; 0 or less if none. Streams and events together
+     * would leave the garbage collector too little of the heap.
+     */
+    long crowdedOut() {
+        long crowding = pool.streamBytes() - heapBytes / STREAMS_PART;
+        return crowding <= 0 ? 0 : bytes() - Math.max(bytesMax / KEPT_PART, bytesMax - crowding);
     }
 
     /** Asks all keepers to make room for an append that was refused. No append needs more than half of the bound to be free. */

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryRelief {
     /** Pause after a look that could free nothing, because a look is expensive with many stripes. */
     private static final long FRUITLESS_NS = 20_000_000;
+    /** The same if nobody waits for the room. */
+    private static final long UNFOLDED_NS = 1_000_000_000;
 
     public final MemoryBudget budget;
     private final Clock clock;
@@ -37,6 +39,7 @@ public final class MemoryRelief {
     private long bytes;
 
     private long notBeforeNs;
+    private long crowdedNotBeforeNs;
     /** True if an append was refused since the last tick. */
     private boolean refused;
     /** Most bytes that the provisional events of a stripe may take now. */
@@ -46,6 +49,7 @@ public final class MemoryRelief {
         this.budget = budget;
         this.clock = clock;
         this.notBeforeNs = clock.monotonicNs();
+        this.crowdedNotBeforeNs = notBeforeNs;
     }
 
     /** Notes that this keeper's timelines have grown or shrunk. */
@@ -92,15 +96,25 @@ public final class MemoryRelief {
     /** Frees this keeper's share of the surplus. */
     void tick() {
         long surplus = budget.surplus(budget.wanted(clock.monotonicNs()));
-        if (surplus > 0 && bytes > 0) {
-            double share = (double) bytes / Math.max(bytes, budget.bytes());
-            free((long) Math.ceil(surplus * share));
-        }
+        free(shareOf(surplus));
+        freeFolded(shareOf(budget.crowdedOut()));
         boolean isShort = refused || budget.isShort();
         refused = false;
         provisionalBytesMax = Math.min(isShort ? budget.left() : Long.MAX_VALUE, budget.provisionalBytesMax());
         if (provisionalBytesMax < Long.MAX_VALUE) {
             windows.forEach(StripeMemory::settleEarly);
+        }
+    }
+
+    private long shareOf(long surplus) {
+        return surplus <= 0 || bytes <= 0
+                ? 0
+                : (long) Math.ceil((double) surplus * bytes / Math.max(bytes, budget.bytes()));
+    }
+
+    private void freeFolded(long wanted) {
+        if (wanted > 0 && clock.monotonicNs() >= crowdedNotBeforeNs && freeOldest(wanted, false) < wanted) {
+            crowdedNotBeforeNs = clock.monotonicNs() + UNFOLDED_NS;
         }
     }
 

@@ -84,6 +84,8 @@ public final class KeeperWorld implements SealedChunks {
     private @Nullable Promise<Void> heldReservation;
     private int sent;
 
+    final MemoryPool pool = new MemoryPool();
+
     public KeeperWorld(Map<Setting, ?> chosen) {
         this(chosen, KeeperLimits.of(256 << 20, 64 << 20, 60_000));
     }
@@ -168,7 +170,7 @@ public final class KeeperWorld implements SealedChunks {
                 archived,
                 reservation,
                 limits,
-                new MemoryBudget(limits.memoryBytesMax()),
+                new MemoryBudget(limits.memoryBytesMax(), pool),
                 new KeeperCounters());
         StreamSettings settings = StreamSettings.DEFAULT.with(chosen);
         stream = new KeeperStream(

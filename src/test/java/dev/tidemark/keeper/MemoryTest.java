@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -90,6 +91,32 @@ class MemoryTest {
             succeeded(appendLarge(world, appended++));
         }
         assertTrue(appended > 100);
+    }
+
+    @Test
+    void onlyFoldedEventsGiveWayToVeryManyStreams() {
+        KeeperWorld world = world(10 * MEMORY, Map.of(Setting.CHUNK_MAX_EVENTS, 10L));
+        AtomicLong streams = new AtomicLong(Runtime.getRuntime().maxMemory() / 8);
+        world.pool.streams.add(streams);
+        for (int i = 0; i < 500; i++) {
+            succeeded(appendLarge(world, i));
+        }
+        foldAll(world);
+        world.pass(2_000);
+        assertEquals(500, world.memory().size(), "so many streams leave room");
+
+        streams.addAndGet(10 * MEMORY);
+        world.pass(2_000);
+        long held = world.keeper().loop.memory.budget.bytes();
+        assertTrue(held > MEMORY / 2 && held <= 10 * MEMORY / 8, held + " bytes are held");
+
+        Position folded = world.stream().snapshot(0).tail();
+        for (int i = 0; i < 500; i++) {
+            succeeded(appendLarge(world, i));
+        }
+        world.pass(2_000);
+        assertEquals(500, world.stream().snapshot(0).countAfter(folded));
+        assertEquals(500, world.memory().size());
     }
 
     @Test

@@ -119,7 +119,7 @@ public final class ExcerptCodec {
     static final int COUNT_BYTES = 32;
     static final int PRODUCERS_BYTES = 44;
 
-    static final int BUFFER_AT_FIRST = 4 << 10;
+    static final int BUFFER_AT_FIRST = 1 << 10;
     static final int BUFFER_KEPT = 64 << 10;
 
     /** Greatest size of an event's excerpt besides its payload. A larger one is refused, never cut. */
