@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -180,6 +181,39 @@ final class ShardSimulation {
             pause(3_000);
             faults.dieWithoutEnds(this::foldOften);
             readAll();
+        } else if (plan.young()
+                && plan.loss() == Plan.Loss.NOTHING
+                && plan.kind() == Plan.Kind.SERVER_WITH_TIER
+                && plan.defaultLags()) {
+            askForProducersDuringAForce();
+        }
+    }
+
+    /** A producer's first request after a start comes while an earlier one waits for its force. A later checkpoint must have both. */
+    private void askForProducersDuringAForce() throws IOException {
+        createLasting();
+        for (History stream : streams()) {
+            foldWithKeys(stream, 1);
+            Supplier<Future<?>> earlier = writers.withKey(stream);
+            site.owner.await("an append", earlier.get());
+            site.kill(false);
+            world.time.run(12_000);
+            site.start();
+            // Nobody waits for the fold that follows this opening, so its force comes with the next round.
+            readAll();
+            site.run(500);
+            foldWithKeys(stream, 12);
+            pause(3_000);
+            site.kill(false);
+            site.start();
+            site.owner.await("a repeat", earlier.get());
+        }
+    }
+
+    private void foldWithKeys(History stream, int folds) {
+        for (int i = 0; i < folds; i++) {
+            site.owner.await("an append", writers.withKey(stream).get());
+            site.owner.await("a fold", writers.fold(stream));
         }
     }
 

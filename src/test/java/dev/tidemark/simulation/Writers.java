@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** The clients that create, change, fill and delete streams. */
 final class Writers {
@@ -141,6 +142,14 @@ final class Writers {
             }
         }
         return send(request);
+    }
+
+    /** A new request with an idempotency key. Each call sends it. */
+    Supplier<Future<?>> withKey(History stream) {
+        Request request = newRequest(stream, 1);
+        request.producer = new ProducerHeaders(null, null, null, "k" + numbers);
+        request.finish = null;
+        return () -> send(request);
     }
 
     /** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
