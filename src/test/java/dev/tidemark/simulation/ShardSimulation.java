@@ -184,7 +184,8 @@ final class ShardSimulation {
         } else if (plan.young()
                 && plan.loss() == Plan.Loss.NOTHING
                 && plan.kind() == Plan.Kind.SERVER_WITH_TIER
-                && plan.defaultLags()) {
+                && plan.defaultLags()
+                && !plan.smallMemory()) {
             askForProducersDuringAForce();
         }
     }
