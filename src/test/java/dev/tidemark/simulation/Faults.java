@@ -278,6 +278,19 @@ final class Faults {
         site.start();
     }
 
+    /** Lets the machine stop, which may take the newest acknowledgements. Loses Redis after a stop that couldn't ask for those. */
+    void loseAfterAStopWithoutRedis() throws IOException {
+        site.kill(true);
+        site.start();
+        world.note("a stop without Redis");
+        site.trouble(0);
+        world.redis.away();
+        site.stop(false);
+        world.redis.back();
+        loseRedis();
+        site.start();
+    }
+
     /** Kills the owner, and removes from each journal the record between two rounds of work. */
     void loseRecordsOfGroups(Runnable work) throws IOException {
         work.run();

@@ -291,6 +291,12 @@ final class ShardSimulation {
             faults.loseAfterAFailedStop();
             rest();
             readAll();
+            if (plan.losesPower() && !plan.hasTier()) {
+                appendToAll();
+                faults.loseAfterAStopWithoutRedis();
+                rest();
+                readAll();
+            }
         } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster()) {
             // A stream must keep the loss at its end while it is idle.
             rest();
