@@ -24,6 +24,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,7 +68,7 @@ public final class Restore {
     private final Map<StreamId, ArchiveCount> ends = new ConcurrentHashMap<>();
 
     /** The streams that earlier runs have written. */
-    private final Set<Backed> written = new HashSet<>();
+    private final Set<Backed> written = new LinkedHashSet<>();
 
     private final List<String> leftOut = new ArrayList<>();
 
@@ -169,7 +171,9 @@ public final class Restore {
                 .filter(record -> ends.containsKey(record.id()))
                 .collect(Collectors.toMap(
                         record -> record,
-                        record -> Objects.requireNonNull(ends.get(record.id())).watermark()));
+                        record -> Objects.requireNonNull(ends.get(record.id())).watermark(),
+                        (first, same) -> first,
+                        LinkedHashMap::new));
     }
 
     /**
