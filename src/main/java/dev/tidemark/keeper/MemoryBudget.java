@@ -31,7 +31,6 @@ public final class MemoryBudget {
 
     private final long bytesMax;
     private final long reserve;
-    private final long heapBytes = Runtime.getRuntime().maxMemory();
     private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
 
@@ -108,7 +107,7 @@ public final class MemoryBudget {
      * would leave the garbage collector too little of the heap.
      */
     long crowdedOut() {
-        long crowding = pool.streamBytes() - heapBytes / STREAMS_PART;
+        long crowding = StreamCount.sum(pool.streams) - StreamCount.HEAP_BYTES / STREAMS_PART;
         return crowding <= 0 ? 0 : bytes() - Math.max(bytesMax / KEPT_PART, bytesMax - crowding);
     }
 

@@ -66,15 +66,6 @@ public final class MemoryPool {
         shares = Arrays.stream(shares).filter(other -> other != share).toArray(AtomicLong[]::new);
     }
 
-    /** The heap bytes that the streams of all shards count for. */
-    long streamBytes() {
-        long bytes = 0;
-        for (AtomicLong one : streams) {
-            bytes += one.get();
-        }
-        return bytes;
-    }
-
     /** The bytes of all shards but one. */
     long bytesBesides(AtomicLong share) {
         long bytes = 0;

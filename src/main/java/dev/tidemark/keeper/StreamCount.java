@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The number of streams that exist or are being created, and its limits. Journals count only for the heap. Any thread. */
 final class StreamCount {
-    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+    static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
     /** Heap bytes that an idle stream counts for. Each stream takes some half of what it counts for. */
     private static final long IDLE_BYTES = 560;
 
@@ -46,6 +46,11 @@ final class StreamCount {
     }
 
     private long takenByAll() {
+        return sum(takenByShard);
+    }
+
+    /** The heap bytes that the streams of some shards count for. */
+    static long sum(Set<AtomicLong> takenByShard) {
         long sum = 0;
         for (AtomicLong one : takenByShard) {
             sum += one.get();
