@@ -130,8 +130,9 @@ final class FakeIngest implements Ingest {
         throw new UnsupportedOperationException("routes set lifetimes as settings");
     }
 
+    /** Knows no stream by that protocol, whose routes are tested with a real shard. A damaged request can still reach them. */
     @Override
     public DurableWrites durable(StreamName name) {
-        throw new UnsupportedOperationException("the Durable Streams routes are tested with a real shard");
+        throw Problem.noStream(name);
     }
 }

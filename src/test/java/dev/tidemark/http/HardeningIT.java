@@ -411,13 +411,13 @@ class HardeningIT {
     @Test
     void rubbishOnTheWireHurtsNobody() throws Exception {
         edge.reads.stream("s").with("1");
-        long seed = System.nanoTime();
+        long seed = Long.getLong("tidemark.seed", System.nanoTime());
         Random random = new Random(seed);
         String good =
                 EdgeFixture.head("POST /v1/streams/s/events?ack=live", "Content-Length: 7", "Expect: 100-continue")
                         + "{\"a\":1}"
                         + EdgeFixture.head("GET /v1/streams/s/events?limit=1", "Accept: application/x-ndjson");
-        for (int round = 0; round < 400; round++) {
+        for (int round = 0; round < Integer.getInteger("tidemark.rounds", 400); round++) {
             byte[] bytes = good.getBytes(java.nio.charset.StandardCharsets.ISO_8859_1);
             for (int k = random.nextInt(6); k >= 0; k--) {
                 bytes[random.nextInt(bytes.length)] =
