@@ -239,8 +239,12 @@ final class FoldVerticle extends VerticleBase {
     }
 
     private StreamFold of(LiveStream stream) {
-        return folds.computeIfAbsent(
-                stream.id(), id -> new StreamFold(stream, ports.archives().apply(id)));
+        return folds.computeIfAbsent(stream.id(), id -> {
+            StreamFold fold = new StreamFold(stream, ports.archives().apply(id));
+            fold.leaveLane = () -> leaveLane(fold);
+            fold.awaitOutside = force -> awaitOutside(fold, force);
+            return fold;
+        });
     }
 
     private void join(StreamFold fold, Promise<Position> promise, boolean urgent) {
@@ -281,8 +285,6 @@ final class FoldVerticle extends VerticleBase {
     private void start(StreamFold fold) {
         fold.running = true;
         fold.beginTurn(TURN_SLICES);
-        fold.leaveLane = () -> leaveLane(fold);
-        fold.awaitOutside = force -> awaitOutside(fold, force);
         long beganNs = clock.monotonicNs();
         long folded = fold.foldedEvents;
         long trimmed = fold.trimmedEvents;
@@ -327,10 +329,9 @@ final class FoldVerticle extends VerticleBase {
             queue.ended();
         }
         boolean goesOn = ended.succeeded() && fold.turnOver;
-        List<Promise<Position>> waiting = goesOn ? List.of() : fold.waiting;
+        List<Promise<Position>> waiting = goesOn ? List.of() : takeAll(fold.waiting);
         if (!goesOn) {
-            fold.waiting = fold.waitingForNext;
-            fold.waitingForNext = new ArrayList<>();
+            fold.waiting.addAll(takeAll(fold.waitingForNext));
             fold.urgent = false;
         }
         if (ended.succeeded()) {
@@ -348,13 +349,17 @@ final class FoldVerticle extends VerticleBase {
             Problem problem = asProblem(fold, ended.cause());
             waiting.forEach(promise -> promise.tryFail(problem));
         }
-        List<Runnable> afterwards = fold.afterwards;
-        fold.afterwards = new ArrayList<>();
-        afterwards.forEach(Runnable::run);
+        takeAll(fold.afterwards).forEach(Runnable::run);
         if (!fold.waiting.isEmpty() && !fold.queued && !fold.running) {
             queue.addAgain(fold);
         }
         startNext();
+    }
+
+    private static <T> List<T> takeAll(List<T> from) {
+        List<T> taken = List.copyOf(from);
+        from.clear();
+        return taken;
     }
 
     /** Prunes an archive that this cycle has filled. So it stays within its limit while a long backlog is folded. */

@@ -56,11 +56,11 @@ final class StreamFold {
     /** True while the stream waits for its turn. */
     boolean queued;
     /** The callers that wait for the cycle under way, and for the one after that. */
-    List<Promise<Position>> waiting = new ArrayList<>();
+    final List<Promise<Position>> waiting = new ArrayList<>(1);
 
-    List<Promise<Position>> waitingForNext = new ArrayList<>();
+    final List<Promise<Position>> waitingForNext = new ArrayList<>();
     /** Tasks to run when the cycle under way has ended. */
-    List<Runnable> afterwards = new ArrayList<>();
+    final List<Runnable> afterwards = new ArrayList<>();
 
     /** Two flags: a copy of the seam is on its way to Redis, and W has changed since. */
     boolean copying;
@@ -305,9 +305,11 @@ final class StreamFold {
     }
 
     void copied() {
-        List<Runnable> waiting = afterCopy;
-        afterCopy = new ArrayList<>();
-        waiting.forEach(Runnable::run);
+        if (!afterCopy.isEmpty()) {
+            List<Runnable> tasks = afterCopy;
+            afterCopy = new ArrayList<>();
+            tasks.forEach(Runnable::run);
+        }
     }
 
     FoldStatus status() {

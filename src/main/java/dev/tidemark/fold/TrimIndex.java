@@ -1,104 +1,140 @@
 package dev.tidemark.fold;
 
 import dev.tidemark.event.id.Position;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the folded events that are still in the live log, in steps of some events. So the fold knows where to trim without asking
- * Redis. Owned by the fold.
+ * Redis. The spans are rows in one array, because each event of a slow stream is a span. Owned by the fold.
  */
 final class TrimIndex {
     private static final int SPANS_MAX = 512;
 
+    // The columns of a row.
+    private static final int MS = 0;
+    private static final int SEQ = 1;
+    private static final int ORDINAL = 2;
+    private static final int BYTES = 3;
+    private static final int WIDTH = 4;
+
+    private static final long[] NO_ROWS = {};
+
     /** Consecutive events: id and ordinal of the last one, and payload bytes of all. */
     record Span(Position last, long lastOrdinal, long bytes) {}
 
-    private final Deque<Span> spans = new ArrayDeque<>();
+    /** The oldest span first. */
+    private long[] rows = NO_ROWS;
+
+    private int size;
     private long bytes;
 
     /** Adds the events after the newest span. */
     void add(Position last, long lastOrdinal, long payloadBytes) {
-        spans.addLast(new Span(last, lastOrdinal, payloadBytes));
-        bytes += payloadBytes;
-        if (spans.size() > SPANS_MAX) {
+        insert(size, last, lastOrdinal, payloadBytes);
+        if (size > SPANS_MAX) {
             halve();
         }
     }
 
     /** Adds events before the oldest span. */
     void addOldest(Position last, long lastOrdinal, long payloadBytes) {
-        spans.addFirst(new Span(last, lastOrdinal, payloadBytes));
+        insert(0, last, lastOrdinal, payloadBytes);
+    }
+
+    private void insert(int row, Position last, long lastOrdinal, long payloadBytes) {
+        if (size * WIDTH == rows.length) {
+            rows = Arrays.copyOf(rows, (size + size / 2 + 1) * WIDTH);
+        }
+        move(row, row + 1, size++ - row);
+        rows[row * WIDTH + MS] = last.ms();
+        rows[row * WIDTH + SEQ] = last.seq();
+        rows[row * WIDTH + ORDINAL] = lastOrdinal;
+        rows[row * WIDTH + BYTES] = payloadBytes;
         bytes += payloadBytes;
+    }
+
+    private void move(int from, int to, int count) {
+        System.arraycopy(rows, from * WIDTH, rows, to * WIDTH, count * WIDTH);
+    }
+
+    private long at(int row, int column) {
+        return rows[row * WIDTH + column];
     }
 
     /** Joins neighbours into spans of equal width, about half as many as allowed. */
     private void halve() {
-        Span oldest = spans.element();
-        long width = (spans.getLast().lastOrdinal - oldest.lastOrdinal) / (SPANS_MAX / 2) + 1;
-        Deque<Span> joined = new ArrayDeque<>();
-        Span open = spans.remove();
-        long start = open.lastOrdinal;
-        while (!spans.isEmpty()) {
-            Span next = spans.remove();
-            if (next.lastOrdinal - start <= width) {
-                open = new Span(next.last, next.lastOrdinal, open.bytes + next.bytes);
+        long start = at(0, ORDINAL);
+        long width = (at(size - 1, ORDINAL) - start) / (SPANS_MAX / 2) + 1;
+        int open = 0;
+        for (int next = 1; next < size; next++) {
+            long joinedBytes = 0;
+            if (at(next, ORDINAL) - start <= width) {
+                joinedBytes = at(open, BYTES);
             } else {
-                joined.addLast(open);
-                start = open.lastOrdinal;
-                open = next;
+                start = at(open++, ORDINAL);
             }
+            move(next, open, 1);
+            rows[open * WIDTH + BYTES] += joinedBytes;
         }
-        joined.addLast(open);
-        spans.addAll(joined);
+        size = open + 1;
     }
 
     /** The newest span that ends at or below {@code ordinal}; null if there is none. */
     @Nullable
     Span endingAtOrBelow(long ordinal) {
-        Span found = null;
-        for (Span span : spans) {
-            if (span.lastOrdinal > ordinal) {
-                break;
-            }
-            found = span;
+        return lastOf(countThrough(ordinal));
+    }
+
+    private int countThrough(long ordinal) {
+        int count = 0;
+        while (count < size && at(count, ORDINAL) <= ordinal) {
+            count++;
         }
-        return found;
+        return count;
     }
 
     /** The oldest span after which at most {@code bytesKept} follow; null if all spans together have no more than that. */
     @Nullable
     Span beyondBytes(long bytesKept) {
-        long rest = bytes;
-        Span found = null;
-        for (Span span : spans) {
-            if (rest <= bytesKept) {
-                break;
-            }
-            rest -= span.bytes;
-            found = span;
+        int count = 0;
+        for (long rest = bytes; count < size && rest > bytesKept; count++) {
+            rest -= at(count, BYTES);
         }
-        return found;
+        return lastOf(count);
+    }
+
+    private @Nullable Span lastOf(int count) {
+        int row = count - 1;
+        return row < 0 ? null : new Span(new Position(at(row, MS), at(row, SEQ)), at(row, ORDINAL), at(row, BYTES));
     }
 
     /** Forgets the spans that end at or below {@code ordinal}. */
     void forgetThrough(long ordinal) {
-        while (!spans.isEmpty() && spans.element().lastOrdinal <= ordinal) {
-            bytes -= spans.remove().bytes;
-        }
+        forget(countThrough(ordinal));
     }
 
     /** Forgets the spans that end below {@code position}, because they were trimmed. */
     void trimmed(Position position) {
-        while (!spans.isEmpty() && spans.element().last.isBefore(position)) {
-            bytes -= spans.remove().bytes;
+        int count = 0;
+        while (count < size && Position.compare(at(count, MS), at(count, SEQ), position.ms(), position.seq()) < 0) {
+            count++;
         }
+        forget(count);
+    }
+
+    private void forget(int count) {
+        for (int row = 0; row < count; row++) {
+            bytes -= at(row, BYTES);
+        }
+        size -= count;
+        move(count, 0, size);
+        rows = size == 0 ? NO_ROWS : rows;
     }
 
     /** Ordinal of the last event of the oldest span; 0 if there are no spans. */
     long oldestOrdinal() {
-        return spans.isEmpty() ? 0 : spans.element().lastOrdinal;
+        return size == 0 ? 0 : at(0, ORDINAL);
     }
 
     /** Payload bytes of all spans. */

@@ -12,10 +12,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 
 /**
  * One round over the streams that have changed or whose time has come. Folds what is due, and notes when to look again. So a round costs
@@ -39,28 +40,44 @@ final class RetentionRound {
     private final Folds folds;
     private final RetentionBeat beat;
     private final Clock clock;
-    /** Streams that wait for the fold, the longest first, each with the time when the fold was asked. */
-    private final Map<LiveStream, Long> asked = new LinkedHashMap<>();
+    /** Streams that wait for the fold, the longest first. */
+    private final Set<Watch> asked = new LinkedHashSet<>();
 
     /** Any thread reads. */
     private volatile Backlog backlog = new Backlog(0, 0);
 
     private record Backlog(int streams, long sinceNs) {}
 
-    /**
-     * Streams with something to fold, and the time when that was first seen. The ids don't tell the age, because they may be ahead of a
-     * wall clock that was set back.
-     */
-    private final Map<LiveStream, Waiting> waiting = new HashMap<>();
+    /** The streams for which the round waits for something. */
+    private final Map<LiveStream, Watch> watches = new HashMap<>();
+    /** Number of streams with something to fold. */
+    private int waiting;
 
-    private record Waiting(long oldestMs, long sinceNs) {}
+    /** All that the round knows of a stream. */
+    private static final class Watch {
+        final LiveStream stream;
+        /** True if the stream is to be looked at, and the one time for that. */
+        boolean hasLook;
 
-    /** The one time at which each stream is to be looked at. */
-    private final Map<LiveStream, Long> looks = new HashMap<>();
-    /** Looks in the order of their times. A look counts only if {@link #looks} still has this time for its stream. */
+        long lookAtNs;
+        /** True while the stream waits for the fold, and the time when the fold was asked. */
+        boolean isAsked;
+
+        long askedNs;
+        /** Time in the id of the oldest event to fold; {@link Long#MAX_VALUE} if there is none. */
+        long oldestMs = Long.MAX_VALUE;
+        /** Time when that event was first seen. Its id doesn't tell the age, because it may be ahead of a wall clock that was set back. */
+        long seenNs;
+
+        Watch(LiveStream stream) {
+            this.stream = stream;
+        }
+    }
+
+    /** Looks in the order of their times. A look counts only if its watch still has this time. */
     private final PriorityQueue<Look> order = new PriorityQueue<>(Comparator.comparingLong(Look::atNs));
 
-    private record Look(LiveStream stream, long atNs) {}
+    private record Look(Watch watch, long atNs) {}
 
     /** @param folds completes futures on the round's own thread */
     RetentionRound(Folds folds, RetentionBeat beat, Clock clock) {
@@ -71,21 +88,31 @@ final class RetentionRound {
 
     /** Sets the one time at which a stream is to be looked at: {@code delayMs} from now. */
     void lookIn(LiveStream stream, long delayMs) {
+        lookIn(watch(stream), delayMs);
+    }
+
+    private Watch watch(LiveStream stream) {
+        return watches.computeIfAbsent(stream, Watch::new);
+    }
+
+    private void lookIn(Watch watch, long delayMs) {
         long atNs = clock.monotonicNs() + delayMs * 1_000_000;
-        Long before = looks.put(stream, atNs);
-        if (before == null || before != atNs) {
-            order.add(new Look(stream, atNs));
+        if (!watch.hasLook || watch.lookAtNs != atNs) {
+            watch.hasLook = true;
+            watch.lookAtNs = atNs;
+            order.add(new Look(watch, atNs));
         }
     }
 
     /** Removes and returns the streams whose time has come. */
-    private List<LiveStream> due() {
-        List<LiveStream> due = new ArrayList<>();
+    private List<Watch> due() {
+        List<Watch> due = new ArrayList<>();
         long nowNs = clock.monotonicNs();
         for (Look next = order.peek(); next != null && next.atNs <= nowNs; next = order.peek()) {
             order.remove();
-            if (looks.remove(next.stream, next.atNs)) {
-                due.add(next.stream);
+            if (next.watch.hasLook && next.watch.lookAtNs == next.atNs) {
+                next.watch.hasLook = false;
+                due.add(next.watch);
             }
         }
         return due;
@@ -93,7 +120,7 @@ final class RetentionRound {
 
     /** Number of streams that will be looked at, even if nothing changes in them. */
     int looksAhead() {
-        return looks.size();
+        return (int) watches.values().stream().filter(watch -> watch.hasLook).count();
     }
 
     /**
@@ -104,11 +131,11 @@ final class RetentionRound {
      */
     @CanIgnoreReturnValue
     boolean run(Collection<LiveStream> changed) {
-        Collection<LiveStream> due = due();
-        due.forEach(stream -> look(stream, true));
-        changed.forEach(stream -> look(stream, false));
-        backlog = new Backlog(
-                asked.size(), asked.isEmpty() ? 0 : asked.values().iterator().next());
+        Collection<Watch> due = due();
+        due.forEach(watch -> visit(watch, true));
+        changed.forEach(stream -> visit(watch(stream), false));
+        backlog =
+                new Backlog(asked.size(), asked.isEmpty() ? 0 : asked.iterator().next().askedNs);
         return !due.isEmpty() || !changed.isEmpty();
     }
 
@@ -123,17 +150,25 @@ final class RetentionRound {
                         + " s beyond fold_max_lag; their events stay in Redis meanwhile";
     }
 
-    private void look(LiveStream stream, boolean timeHasCome) {
+    private void visit(Watch watch, boolean timeHasCome) {
+        look(watch, timeHasCome);
+        if (!watch.hasLook && !watch.isAsked && watch.oldestMs == Long.MAX_VALUE) {
+            watches.remove(watch.stream);
+        }
+    }
+
+    private void look(Watch watch, boolean timeHasCome) {
+        LiveStream stream = watch.stream;
         if (stream.isDeleted() || stream.isIdle()) {
-            waiting.remove(stream);
+            see(watch, Long.MAX_VALUE);
             return;
         }
-        if (asked.containsKey(stream)) {
+        if (watch.isAsked) {
             return;
         }
         FoldStatus status = folds.status(stream);
         if (clock.monotonicNs() < status.retryAtNs()) {
-            lookIn(stream, BACKOFF_LOOK_MS);
+            lookIn(watch, BACKOFF_LOOK_MS);
             return;
         }
         StreamSnapshot memory = stream.snapshot();
@@ -141,30 +176,32 @@ final class RetentionRound {
         // A closed stream has a time only because the live log has events of it that are due then.
         // An append opens only its own stripe, and the fold opens the others.
         boolean closedAndDue = !open && (timeHasCome || memory.tail().isAfter(Position.ZERO));
-        long leftMs = leftMs(stream, status);
+        long leftMs = leftMs(watch, status);
         if (closedAndDue || leftMs <= 0 || beat.isDue(stream, status)) {
-            asked.put(stream, clock.monotonicNs());
+            watch.isAsked = true;
+            watch.askedNs = clock.monotonicNs();
+            asked.add(watch);
             long lastOrdinal = stream.snapshot().lastOrdinal();
             Future<?> fold = open && beat.foldsAtOnce() ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {
-                asked.remove(stream);
+                watch.isAsked = false;
+                asked.remove(watch);
                 long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_LOOK_MS : 0;
-                lookIn(stream, ended.succeeded() ? nextMs : BACKOFF_LOOK_MS);
+                lookIn(watch, ended.succeeded() ? nextMs : BACKOFF_LOOK_MS);
             });
         } else if (open) {
             long nextMs = beat.nextLookMs(stream, status);
             long inMs = Math.min(leftMs, nextMs == Long.MAX_VALUE ? nextMs : nextMs - clock.wallMs());
             if (inMs < Long.MAX_VALUE) {
-                lookWithin(stream, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
+                lookWithin(watch, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
             }
         }
     }
 
     /** Keeps a look that comes sooner. Otherwise each append to a busy stream would add one to {@link #order}. */
-    private void lookWithin(LiveStream stream, long delayMs) {
-        Long planned = looks.get(stream);
-        if (planned == null || planned - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
-            lookIn(stream, delayMs);
+    private void lookWithin(Watch watch, long delayMs) {
+        if (!watch.hasLook || watch.lookAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
+            lookIn(watch, delayMs);
         }
     }
 
@@ -182,17 +219,18 @@ final class RetentionRound {
      * Monotonic milliseconds until the stream's oldest sealed event must be folded, whatever the wall clock says; {@link Long#MAX_VALUE} if
      * there is none.
      */
-    private long leftMs(LiveStream stream, FoldStatus status) {
-        long oldestMs = beat.oldestSealedMs(stream, status);
-        if (oldestMs == Long.MAX_VALUE) {
-            waiting.remove(stream);
-            return Long.MAX_VALUE;
+    private long leftMs(Watch watch, FoldStatus status) {
+        see(watch, beat.oldestSealedMs(watch.stream, status));
+        return watch.oldestMs == Long.MAX_VALUE
+                ? Long.MAX_VALUE
+                : beat.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
+    }
+
+    private void see(Watch watch, long oldestMs) {
+        if (watch.oldestMs != oldestMs) {
+            waiting += (oldestMs == Long.MAX_VALUE ? 0 : 1) - (watch.oldestMs == Long.MAX_VALUE ? 0 : 1);
+            watch.oldestMs = oldestMs;
+            watch.seenNs = clock.monotonicNs();
         }
-        Waiting seen = waiting.get(stream);
-        if (seen == null || seen.oldestMs() != oldestMs) {
-            seen = new Waiting(oldestMs, clock.monotonicNs());
-            waiting.put(stream, seen);
-        }
-        return beat.lagMsMax(stream, waiting.size()) - (clock.monotonicNs() - seen.sinceNs()) / 1_000_000;
     }
 }

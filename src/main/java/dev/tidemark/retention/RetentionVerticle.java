@@ -40,7 +40,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     /** Time until changes are taken again, for each stream that had one. So thousands of busy streams aren't looked at with each beat. */
     private static final long CHANGE_LOOK_NS = 500_000;
 
-    private static final long CHANGES_NS_MAX = 500_000_000;
+    private static final long CHANGES_NS_MAX = 2_000_000_000;
 
     private final StreamDirectory streams;
     private final Clock clock;

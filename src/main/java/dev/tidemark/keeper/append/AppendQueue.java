@@ -35,8 +35,8 @@ public final class AppendQueue {
     private final KeeperLoop loop;
     private final ProducerTable producers;
     private final MemoryBudget.Share redisShare = new MemoryBudget.Share();
-    private final Deque<PendingAppend> waiting = new ArrayDeque<>();
-    private final Deque<PendingAppend> inFlight = new ArrayDeque<>();
+    private final Deque<PendingAppend> waiting = new ArrayDeque<>(0);
+    private final Deque<PendingAppend> inFlight = new ArrayDeque<>(1);
     private long waitingBytes;
     private long inFlightBytes;
     private int inFlightEvents;

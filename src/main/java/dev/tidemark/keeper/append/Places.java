@@ -26,11 +26,6 @@ final class Places {
         this.reserve = max / RESERVE_PART;
     }
 
-    /** Number of places that the table promises. */
-    int max() {
-        return max;
-    }
-
     /** Number of places including the reserve. */
     int maxInAll() {
         return max + reserve;

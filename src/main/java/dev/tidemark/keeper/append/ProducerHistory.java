@@ -48,118 +48,73 @@ public final class ProducerHistory {
                 Math.min(PRODUCERS_MAX, 2 * PRODUCERS_MAX / stripes + 1), (KEYS_MAX + stripes - 1) / stripes);
     }
 
-    /**
-     * The remembered requests of one writer: of a producer those of one epoch, in the order of their numbers; of an idempotency key the
-     * newest.
-     */
-    static final class Requests {
-        private final List<StoredRequest> byNumber = new ArrayList<>(1);
-        /** Time at which the newest request was stored. */
-        private long lastMs = Long.MIN_VALUE;
-        /** The client that sent the newest request. */
-        private String client = Places.UNKNOWN;
-
-        long epoch() {
-            return newest().producer().epoch();
-        }
-
-        StoredRequest oldest() {
-            return byNumber.get(0);
-        }
-
-        StoredRequest newest() {
-            return byNumber.get(byNumber.size() - 1);
-        }
-
-        @Nullable
-        StoredRequest find(long seq) {
-            for (StoredRequest request : byNumber) {
-                if (request.producer().seq() == seq) {
-                    return request;
-                }
-            }
-            return null;
-        }
-
-        private void add(StoredRequest request) {
-            Producer producer = request.producer();
-            if (!byNumber.isEmpty()) {
-                boolean isKey = producer.isIdempotencyKey();
-                if (isKey ? request.storedMs() <= lastMs : producer.epoch() < epoch()) {
-                    return;
-                }
-                if (isKey || producer.epoch() > epoch()) {
-                    byNumber.clear();
-                }
-            }
-            int at = byNumber.size();
-            while (at > 0 && byNumber.get(at - 1).producer().seq() >= producer.seq()) {
-                at--;
-            }
-            if (at < byNumber.size() && byNumber.get(at).producer().seq() == producer.seq()) {
-                return;
-            }
-            byNumber.add(at, request);
-            if (byNumber.size() > REQUESTS_MAX) {
-                byNumber.remove(0);
-            }
-        }
-
-        private boolean isOlderThan(long ms) {
-            return lastMs < ms;
-        }
-    }
-
     /** A bounded number of writers with their requests, the one that has been silent for longest first. */
     private static final class Table {
-        private final Places places;
+        private final int max;
         private final long keptMs;
-        private final Map<String, Requests> writers = new LinkedHashMap<>();
+        private final Map<String, WriterRequests> writers = new LinkedHashMap<>(2);
         private int requests;
+        /** Null until the table has been full, which few ever are. */
+        private @Nullable Places counted;
 
         /** @param keptMs time after which the requests of a writer are forgotten */
         Table(int max, long keptMs) {
-            this.places = new Places(max);
+            this.max = max;
             this.keptMs = keptMs;
         }
 
+        Places places() {
+            if (counted == null) {
+                Places places = new Places(max);
+                writers.values().forEach(of -> places.take(of.client));
+                counted = places;
+            }
+            return counted;
+        }
+
         @Nullable
-        Requests find(String id, long nowMs) {
-            Requests of = writers.get(id);
+        WriterRequests find(String id, long nowMs) {
+            WriterRequests of = writers.get(id);
             return of == null || of.isOlderThan(nowMs - keptMs) ? null : of;
         }
 
         void remember(StoredRequest request, String client) {
             String id = request.producer().id();
-            Requests of = writers.computeIfAbsent(id, fresh -> new Requests());
-            requests -= of.byNumber.size();
+            WriterRequests of = writers.computeIfAbsent(id, WriterRequests::new);
+            requests -= of.size();
             of.add(request);
-            requests += of.byNumber.size();
+            requests += of.size();
             if (request.storedMs() >= of.lastMs) {
-                places.free(of.client);
-                places.take(client);
+                if (counted != null) {
+                    counted.free(of.client);
+                    counted.take(client);
+                }
                 of.client = client;
                 of.lastMs = request.storedMs();
-                writers.remove(id);
-                writers.put(id, of);
+                if (writers.size() > 1) {
+                    writers.remove(id);
+                    writers.put(of.id, of);
+                }
             }
-            if (writers.size() > places.maxInAll()) {
+            if (writers.size() > max && writers.size() > places().maxInAll()) {
                 forget(writers.keySet().iterator().next());
             }
         }
 
         void forget(String id) {
-            Requests of = writers.remove(id);
+            WriterRequests of = writers.remove(id);
             if (of != null) {
-                requests -= of.byNumber.size();
-                places.free(of.client);
+                requests -= of.size();
+                if (counted != null) {
+                    counted.free(of.client);
+                }
             }
         }
 
         /** Forgets the writers whose requests are too old. */
         void expire(long nowMs) {
             while (!writers.isEmpty()) {
-                Map.Entry<String, Requests> oldest =
+                Map.Entry<String, WriterRequests> oldest =
                         writers.entrySet().iterator().next();
                 if (!oldest.getValue().isOlderThan(nowMs - keptMs)) {
                     return;
@@ -192,7 +147,7 @@ public final class ProducerHistory {
 
     /** The remembered requests of a producer, or the one with an idempotency key; null if there are none. */
     @Nullable
-    Requests find(Producer producer, long nowMs) {
+    WriterRequests find(Producer producer, long nowMs) {
         return table(producer).find(producer.id(), nowMs);
     }
 
@@ -205,9 +160,9 @@ public final class ProducerHistory {
      */
     boolean hasPlaceForProducer(String client, int underWay, long nowMs) {
         int taken = producers.writers.size() + underWay;
-        return taken < producers.places.max()
+        return taken < producers.max
                 || forgetSilent(nowMs - SILENT_MS)
-                || producers.places.hasOneFor(client, taken);
+                || producers.places().hasOneFor(client, taken);
     }
 
     /**
@@ -216,19 +171,19 @@ public final class ProducerHistory {
      */
     private boolean forgetSilent(long ms) {
         String most = null;
-        List<Map.Entry<String, Requests>> silent = new ArrayList<>();
-        for (Map.Entry<String, Requests> producer : producers.writers.entrySet()) {
-            Requests of = producer.getValue();
+        List<Map.Entry<String, WriterRequests>> silent = new ArrayList<>();
+        for (Map.Entry<String, WriterRequests> producer : producers.writers.entrySet()) {
+            WriterRequests of = producer.getValue();
             if (!of.isOlderThan(ms)) {
                 break;
             }
-            most = most == null || producers.places.holdsMore(of.client, most) ? of.client : most;
+            most = most == null || producers.places().holdsMore(of.client, most) ? of.client : most;
             silent.add(producer);
         }
         String client = most;
         silent.stream()
                 .filter(producer -> producer.getValue().client.equals(client))
-                .limit(1 + producers.places.max() / FORGOTTEN_PART)
+                .limit(1 + producers.max / FORGOTTEN_PART)
                 .map(Map.Entry::getKey)
                 .toList()
                 .forEach(producers::forget);
@@ -242,15 +197,16 @@ public final class ProducerHistory {
      */
     boolean hasPlaceForKey(String client, int underWay, long nowMs) {
         keys.expire(nowMs);
-        return keys.places.hasOneFor(client, keys.writers.size() + underWay);
+        int taken = keys.writers.size() + underWay;
+        return taken < keys.max || keys.places().hasOneFor(client, taken);
     }
 
     int keysMax() {
-        return keys.places.max();
+        return keys.max;
     }
 
     int producersMax() {
-        return producers.places.max();
+        return producers.max;
     }
 
     /** Number of remembered requests. */
@@ -267,8 +223,8 @@ public final class ProducerHistory {
     /** All remembered requests. A history that gets them all is the same as this one. */
     public List<StoredRequest> all() {
         List<StoredRequest> all = new ArrayList<>(size());
-        producers.writers.values().forEach(of -> all.addAll(of.byNumber));
-        keys.writers.values().forEach(of -> all.addAll(of.byNumber));
+        producers.writers.values().forEach(of -> of.addAllTo(all));
+        keys.writers.values().forEach(of -> of.addAllTo(all));
         return all;
     }
 }

@@ -66,11 +66,11 @@ final class ProducerTable {
 
     private final ProducerHistory history;
     private final KeeperLimits limits;
-    private final Map<Producer, Turn> turns = new HashMap<>();
+    private final Map<Producer, Turn> turns = new HashMap<>(2);
     /** Writers that have a waiting request and none under way. */
-    private final Deque<Producer> ready = new ArrayDeque<>();
+    private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
-    private final Deque<PendingAppend> unknown = new ArrayDeque<>();
+    private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
 
     private Knowledge knowledge = Knowledge.NONE;
     private long restoreAtNs = Long.MIN_VALUE;
@@ -193,11 +193,11 @@ final class ProducerTable {
     /** Decides by the remembered requests. True if the append should be sent now. An idempotency key has only one request. */
     private boolean decide(PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
-        ProducerHistory.Requests known = history.find(producer, nowMs);
+        WriterRequests known = history.find(producer, nowMs);
         if (known == null) {
             return decideNew(append, nowMs);
         }
-        long newest = known.newest().producer().seq();
+        long newest = known.newestSeq();
         long next = producer.epoch() > known.epoch() ? 0 : newest + 1;
         if (producer.epoch() < known.epoch()) {
             append.fail(Refusals.fenced(producer, known.epoch()));
@@ -209,7 +209,7 @@ final class ProducerTable {
         } else {
             StoredRequest first = known.find(producer.seq());
             if (first == null || append.order.countsFromZero()) {
-                append.fail(Refusals.expired(producer, known.oldest().producer().seq(), newest));
+                append.fail(Refusals.expired(producer, known.oldestSeq(), newest));
             } else {
                 answerAgain(append, first);
             }

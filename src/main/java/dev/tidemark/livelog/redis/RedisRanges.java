@@ -21,9 +21,7 @@ import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
 import java.nio.charset.StandardCharsets;
 import java.util.AbstractList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,16 +31,7 @@ import org.jspecify.annotations.Nullable;
 class RedisRanges implements LiveLogReader {
     private static final byte[] COUNT = EntryCodec.ascii("COUNT");
 
-    private static final int KEYS_KEPT = 1_024;
-
     final RedisLink link;
-    /** The keys of the stripes that were used last. */
-    private final Map<StripeId, byte[]> keys = new LinkedHashMap<>(16, 0.75f, true) {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<StripeId, byte[]> eldest) {
-            return size() > KEYS_KEPT;
-        }
-    };
 
     /** True once an entry was a pack. Then one entry may fill a page. */
     private boolean sawPacks;
@@ -53,7 +42,7 @@ class RedisRanges implements LiveLogReader {
 
     /** The key of a stripe's live log. */
     final byte[] key(StripeId stripe) {
-        return keys.computeIfAbsent(stripe, id -> link.keys().live(id).getBytes(StandardCharsets.UTF_8));
+        return link.keys().live(stripe).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

@@ -36,7 +36,7 @@ class ProducerHistoryTest {
         return request(new Producer(id, epoch, seq), storedMs);
     }
 
-    private static ProducerHistory.@Nullable Requests producer(ProducerHistory history, String id, long nowMs) {
+    private static @Nullable WriterRequests producer(ProducerHistory history, String id, long nowMs) {
         return history.find(new Producer(id, 0, 0), nowMs);
     }
 
@@ -47,7 +47,7 @@ class ProducerHistoryTest {
                 .count();
     }
 
-    private static ProducerHistory.@Nullable Requests key(ProducerHistory history, String key, long nowMs) {
+    private static @Nullable WriterRequests key(ProducerHistory history, String key, long nowMs) {
         return history.find(Producer.idempotencyKey(key), nowMs);
     }
 
@@ -56,10 +56,10 @@ class ProducerHistoryTest {
         for (int seq = 0; seq < 9; seq++) {
             history.remember(request("p", 0, seq, NOW + seq));
         }
-        ProducerHistory.Requests of = Objects.requireNonNull(producer(history, "p", NOW));
+        WriterRequests of = Objects.requireNonNull(producer(history, "p", NOW));
         assertNull(of.find(3));
         assertNotNull(of.find(4));
-        assertEquals(8, of.newest().producer().seq());
+        assertEquals(8, of.newestSeq());
         assertEquals(5, history.size());
     }
 
@@ -68,7 +68,7 @@ class ProducerHistoryTest {
         history.remember(request("p", 0, 7, NOW));
         history.remember(request("p", 2, 0, NOW));
         history.remember(request("p", 0, 8, NOW));
-        ProducerHistory.Requests of = Objects.requireNonNull(producer(history, "p", NOW));
+        WriterRequests of = Objects.requireNonNull(producer(history, "p", NOW));
         assertEquals(2, of.epoch());
         assertNull(of.find(7));
         assertEquals(1, history.size());
