@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * that needs several turns goes back into the queue after each one, as if its events were new. Owned by a lane of the fold.
  */
 final class FoldQueue {
+    /** Interval at which streams that wait only for a trim are looked at again. */
+    private static final long REVIEW_NS = 2_000_000_000L;
+
     private final Clock clock;
     private final int runningMax;
     private final PriorityQueue<Entry> entries =
@@ -23,34 +26,40 @@ final class FoldQueue {
 
     private int running;
     private long added;
+    private long reviewedNs;
 
     /** A place in the queue. Skipped if the stream isn't queued any more, because another entry has already given the stream its turn. */
-    private record Entry(StreamFold fold, boolean urgent, long sinceMs, long number) {}
+    private record Entry(StreamFold fold, boolean urgent, Position watermark, long sinceMs, long number) {}
 
     /** @param runningMax most streams that have their turn at the same time */
     FoldQueue(Clock clock, int runningMax) {
         this.clock = clock;
         this.runningMax = runningMax;
+        reviewedNs = clock.monotonicNs();
     }
 
     /** Adds a stream that should be folded. A stream that is queued already is added again if somebody waits for it now. */
     void add(StreamFold fold) {
-        add(fold, oldestMs(fold));
+        Position watermark = fold.archive.readableThrough();
+        add(fold, watermark, oldestMs(fold, watermark));
     }
 
     /** Adds a stream that had its turn and has more to fold. */
     void addAgain(StreamFold fold) {
-        add(fold, clock.wallMs());
+        add(fold, fold.archivedThrough, clock.wallMs());
     }
 
-    private void add(StreamFold fold, long sinceMs) {
+    private void add(StreamFold fold, Position watermark, long sinceMs) {
         fold.queued = true;
-        entries.add(new Entry(fold, fold.urgent, sinceMs, added++));
+        entries.add(new Entry(fold, fold.urgent, watermark, sinceMs, added++));
     }
 
     /** The next stream to fold; null if none may begin now. */
     @Nullable
     StreamFold next() {
+        if (clock.monotonicNs() - reviewedNs >= REVIEW_NS) {
+            review();
+        }
         while (running < runningMax) {
             Entry first = entries.poll();
             if (first == null) {
@@ -63,6 +72,19 @@ final class FoldQueue {
             }
         }
         return null;
+    }
+
+    /** Streams with nothing to fold come last. Those that have got events since must not wait for all other trims. */
+    private void review() {
+        reviewedNs = clock.monotonicNs();
+        List<Entry> withEvents = new ArrayList<>();
+        entries.removeIf(entry -> {
+            boolean isTrim = entry.sinceMs == Long.MAX_VALUE && entry.fold.queued;
+            long sinceMs = isTrim ? oldestMs(entry.fold, entry.watermark) : Long.MAX_VALUE;
+            return sinceMs < Long.MAX_VALUE
+                    && withEvents.add(new Entry(entry.fold, entry.urgent, entry.watermark, sinceMs, entry.number));
+        });
+        entries.addAll(withEvents);
     }
 
     /** Notes that a stream's turn is over. */
@@ -84,8 +106,7 @@ final class FoldQueue {
     }
 
     /** Time of the oldest unfolded event, as far as known. */
-    private static long oldestMs(StreamFold fold) {
-        Position watermark = fold.archive.readableThrough();
+    private static long oldestMs(StreamFold fold, Position watermark) {
         long oldest = Long.MAX_VALUE;
         for (int i = 0; i < fold.stream.stripes(); i++) {
             StripeSnapshot memory = fold.stream.snapshot(i);

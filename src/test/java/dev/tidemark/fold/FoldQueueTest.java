@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Whose turn it is to be folded. */
@@ -77,6 +78,27 @@ class FoldQueueTest {
         clock.advanceMs(5_000);
         queue.add(fold("later", 0));
         assertEquals(List.of("large", "later"), drain());
+    }
+
+    @Test
+    void aStreamThatGetsAnEventWhileItWaitsForATrimPassesTheOtherTrims() {
+        FixedStream second =
+                (FixedStream) addForATrim("first", "second", "third").get(1).stream;
+        second.snapshot = ((FixedStream) fold("second", 0).stream).snapshot;
+        queue.add(fold("old", 3_000));
+        clock.advanceMs(5_000);
+        queue.add(fold("later", 0));
+        assertEquals(List.of("old", "second", "later", "first", "third"), drain());
+    }
+
+    private List<StreamFold> addForATrim(String... names) {
+        List<StreamFold> folds = Stream.of(names).map(name -> fold(name, 0)).toList();
+        for (StreamFold fold : folds) {
+            ((FixedStream) fold.stream).snapshot =
+                    Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, Position.ZERO, 0);
+            queue.add(fold);
+        }
+        return folds;
     }
 
     @Test
