@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerResponse;
@@ -21,7 +22,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -77,7 +77,7 @@ class AccessControlTest {
     }
 
     private static void lookUntil(AccessControl access, Callable<Boolean> reached) {
-        Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> {
+        Waiting.await().pollInterval(Duration.ofMillis(5)).until(() -> {
             access.look();
             return reached.call();
         });

@@ -7,6 +7,7 @@ import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
@@ -32,7 +33,6 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,7 +45,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSocket;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -203,8 +202,7 @@ class AccessIT {
     @Test
     void aWebSocketOfABrowserShowsItsTokenAsSubprotocolAndEndsWhenThatIsRevoked() throws Exception {
         String brief = tokens.create("brief", ORDERS, Long.MAX_VALUE);
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(10))
+        Waiting.await()
                 .until(() -> call("GET", "/v1/streams/orders%2F1/tail", brief).statusCode() == 200);
         Heard heard = follow("orders%2F1", "tidemark.v1", "bearer." + brief);
         assertTrue(heard.next().startsWith("{\"type\":\"hello\""));
@@ -229,16 +227,12 @@ class AccessIT {
         SelfSigned.certificate(renewed, "second");
         SelfSigned.replace(dir, "cert.pem", Files.readString(renewed.resolve("cert.pem")));
         String kept = "the key belongs to another certificate; the old certificate stays in force";
-        Awaitility.await()
-                .until(() -> call("GET", "/health/ready", admin).body().contains(kept));
+        Waiting.await().until(() -> call("GET", "/health/ready", admin).body().contains(kept));
         assertEquals("CN=first", subject());
         SelfSigned.replace(dir, "key.pem", Files.readString(renewed.resolve("key.pem")));
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> subject().equals("CN=second"));
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(10))
-                .until(() -> respSubject().equals("CN=second"));
-        Awaitility.await()
-                .until(() -> !call("GET", "/health/ready", admin).body().contains(kept));
+        Waiting.await().until(() -> subject().equals("CN=second"));
+        Waiting.await().until(() -> respSubject().equals("CN=second"));
+        Waiting.await().until(() -> !call("GET", "/health/ready", admin).body().contains(kept));
         assertEquals(201, append("orders/1", writer));
         String next = old.next();
         while (!next.contains("\"type\":\"event\"")) {
@@ -393,7 +387,7 @@ class AccessIT {
             String unsigned = base64("{\"alg\":\"none\"}") + "." + token.split("\\.")[1] + ".";
             assertEquals(401, call("GET", path, unsigned).statusCode());
         } finally {
-            vertx.close().toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+            vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         }
     }
 
@@ -410,7 +404,7 @@ class AccessIT {
                 .buildAsync(
                         URI.create(server.url().replace("https", "wss") + "/v1/streams/" + stream + "/subscribe"),
                         heard)
-                .get(20, TimeUnit.SECONDS);
+                .get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         return heard;
     }
 
@@ -419,7 +413,7 @@ class AccessIT {
         private final BlockingQueue<String> all = new LinkedBlockingQueue<>();
 
         String next() throws InterruptedException {
-            String next = all.poll(20, TimeUnit.SECONDS);
+            String next = all.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
             return next == null ? "nothing" : next;
         }
 

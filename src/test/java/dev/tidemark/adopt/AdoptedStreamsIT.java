@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,8 +75,7 @@ class AdoptedStreamsIT {
     }
 
     private static void awaitCount(Api api, String stream, int count) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
+        Waiting.await()
                 .untilAsserted(() -> assertEquals(
                         count,
                         api.lines("/v1/streams/" + stream + "/events").stream()
@@ -131,7 +129,7 @@ class AdoptedStreamsIT {
                     .toList();
             assertEquals(1, gaps.size(), gaps::toString);
             assertEquals(500, gaps.get(0).getInteger("events"));
-            Awaitility.await()
+            Waiting.await()
                     .untilAsserted(() -> assertEquals(
                             0, api.get("/v1/streams/orders/audit").json().getInteger("mismatches")));
             JsonObject stripe = api.get("/v1/streams/orders/audit")
@@ -172,9 +170,7 @@ class AdoptedStreamsIT {
     }
 
     private static void awaitOutline(Api api, String stream, String... expected) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertEquals(List.of(expected), outline(api, stream + "/events")));
+        Waiting.await().untilAsserted(() -> assertEquals(List.of(expected), outline(api, stream + "/events")));
     }
 
     /** Adds the entries 5-{@code from} to 5-{@code to}, and deletes some of them in the same step. */
@@ -282,9 +278,7 @@ class AdoptedStreamsIT {
             assertEquals("1", producer.text("DEL", "orders"));
             producer.text("XADD", "orders", "5-1", "order", "new");
             // The new stream takes the entry in before anybody reads it.
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(20))
-                    .until(() -> adopted(api, "orders").getInteger("in_redis") == 1);
+            Waiting.await().until(() -> adopted(api, "orders").getInteger("in_redis") == 1);
             awaitCount(api, "orders", 1);
             List<String> names = api.get("/v1/streams").json().getJsonArray("streams").stream()
                     .map(stream -> ((JsonObject) stream).getString("stream"))
@@ -323,9 +317,7 @@ class AdoptedStreamsIT {
     }
 
     private static void awaitStream(ServerProcess server, String name) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .until(() -> server.api().get("/v1/streams/" + name).status() == 200);
+        Waiting.await().until(() -> server.api().get("/v1/streams/" + name).status() == 200);
     }
 
     @Test
@@ -361,8 +353,7 @@ class AdoptedStreamsIT {
             String health = adoptedHealth(api);
             assertTrue(health.contains("source default: maxmemory-policy is allkeys-lru"), health);
             assertTrue(health.contains("orders: entry 5-2 is too large for the archive"), health);
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(20))
+            Waiting.await()
                     .until(() -> api.get("/metrics").text().contains("tidemark_adopted_trim_held_events 29.0\n"));
 
             producer.text("XGROUP", "DESTROY", "orders", "audit");
@@ -393,8 +384,6 @@ class AdoptedStreamsIT {
     }
 
     private static void until(Api api, Object expected, Function<JsonObject, Object> figure) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertEquals(expected, figure.apply(adopted(api, "orders"))));
+        Waiting.await().untilAsserted(() -> assertEquals(expected, figure.apply(adopted(api, "orders"))));
     }
 }

@@ -17,6 +17,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.Smoke;
 import io.vertx.core.Future;
@@ -32,7 +33,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -119,10 +119,7 @@ class AdoptionIT {
     }
 
     private static void until(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .pollInterval(Duration.ofMillis(5))
-                .atMost(Duration.ofSeconds(20))
-                .until(condition);
+        Waiting.await(what).pollInterval(Duration.ofMillis(5)).until(condition);
     }
 
     @ParameterizedTest

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.livelog.SourceKey;
 import dev.tidemark.stream.TakeIn;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,7 +26,7 @@ class PollRulesTest {
 
     @Test
     void everyLossIsToldAndEveryCountIsExact() {
-        long seed = new Random().nextLong();
+        long seed = Seed.value();
         for (int i = 0; i < HISTORIES; i++) {
             History history = new History(seed + i);
             try {

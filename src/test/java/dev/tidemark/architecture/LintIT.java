@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks the code in other languages than Java, except for the files in {@code lint-exempt.txt}. Each check first gets a bad file, so a
  * check that finds nothing at all fails too.
  */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 @Smoke
 class LintIT {
     private static final Path PROJECT = Path.of("").toAbsolutePath();

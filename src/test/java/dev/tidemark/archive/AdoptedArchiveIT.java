@@ -28,13 +28,13 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.support.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
@@ -86,8 +86,8 @@ class AdoptedArchiveIT {
 
     @Test
     void anyIdIsFoundHoweverTheClockRolledTheFiles() {
-        long seed = Objects.requireNonNull(Long.getLong("seed", System.nanoTime()));
-        System.out.println("anyIdIsFoundHoweverTheClockRolledTheFiles: -Dseed=" + seed);
+        long seed = Seed.value();
+        System.out.println("anyIdIsFoundHoweverTheClockRolledTheFiles: -Dtidemark.seed=" + seed);
         Random random = Seeds.random(seed);
         List<Event> model = new ArrayList<>();
         TreeSet<Long> days = new TreeSet<>();

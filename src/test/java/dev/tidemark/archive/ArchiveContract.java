@@ -25,6 +25,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -512,8 +513,8 @@ public abstract class ArchiveContract {
 
     @Test
     void randomSlicesAndRandomReadsInBothDirectionsAgreeWithAList() {
-        long seed = Objects.requireNonNull(Long.getLong("seed", System.nanoTime()));
-        System.out.println("randomSlicesAndRandomReads: -Dseed=" + seed);
+        long seed = Seed.value();
+        System.out.println("randomSlicesAndRandomReads: -Dtidemark.seed=" + seed);
         Random random = new Random(seed);
         ArchiveAppender archive = create();
         List<Event> model = new ArrayList<>();

@@ -21,6 +21,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Speed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -371,7 +372,7 @@ class ArchiveDamageIT {
         long start = System.nanoTime();
         assertSame(events, readAll(archive).events());
         fold(archive, run(2 * DAY_MS, 21, 3));
-        assertTrue(System.nanoTime() - start < 5_000_000_000L, "it waited for a file that nobody finishes");
+        Speed.expectSince("passing a file that nobody finishes", start, 5_000);
         try (Stream<Path> left = Files.list(folder)) {
             assertEquals(
                     4,

@@ -26,6 +26,7 @@ import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -104,7 +105,7 @@ class BlocksIT {
 
     @Test
     void blocksMixedWithSingleExcerptsAnswerAsSingleExcerptsAlone() throws IOException {
-        long first = Long.getLong("tidemark.seed", 1);
+        long first = Seed.value();
         for (long seed = first; seed < first + Long.getLong("tidemark.seeds", 6); seed++) {
             compare(root.resolve("seed"), new Random(seed), "seed " + seed);
             close();
@@ -396,7 +397,7 @@ class BlocksIT {
     @Test
     void everyEventIsGivenOrInAGapAfterAnyDamageAlsoInCopiesAndAfterACut() {
         // In seed 130, a stream with a window loses the block before a waypoint.
-        long first = Long.getLong("tidemark.seed", 130);
+        long first = Seed.or(130);
         for (long seed = first; seed < first + Long.getLong("tidemark.seeds", 6); seed++) {
             Random random = new Random(seed);
             StreamArchive archive = files.open(root);
@@ -566,7 +567,7 @@ class BlocksIT {
 
     @Test
     void anySubsetOfTheUnforcedPagesLeavesAPrefixOfWholeBlocks() {
-        Random random = new Random(Long.getLong("tidemark.seed", 1));
+        Random random = new Random(Seed.value());
         StreamArchive archive = files.open(root.resolve("live"));
         List<Event> events = new ArrayList<>(folded(archive, 120));
         int forced = events.size();

@@ -14,10 +14,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -101,8 +101,8 @@ class PowerLossIT {
     @Tag("F14")
     @Tag("F5")
     void anySubsetOfTheUnforcedPagesLeavesAPrefix() {
-        long seed = Objects.requireNonNull(Long.getLong("seed", System.nanoTime()));
-        System.out.println("anySubsetOfTheUnforcedPages: -Dseed=" + seed);
+        long seed = Seed.value();
+        System.out.println("anySubsetOfTheUnforcedPages: -Dtidemark.seed=" + seed);
         Random random = new Random(seed);
         Path atForce = root.resolve("forced");
         Path atLoss = root.resolve("lost");

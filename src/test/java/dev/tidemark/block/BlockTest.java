@@ -12,6 +12,7 @@ import com.sun.management.ThreadMXBean;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Blocks give back what went in, and damaged ones give nothing. {@code -Dtidemark.damaged=1000000} tries more. */
 class BlockTest {
-    private static final long SEED = Long.getLong("tidemark.seed", 1);
+    private static final long SEED = Seed.value();
     private static final int DAMAGED = Integer.getInteger("tidemark.damaged", 20_000);
 
     private record Row(int stripe, Event event) {}

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,7 +69,7 @@ class PacksIT {
                                     .count());
                     if (pack.equals("off")) {
                         server.api().fold("a");
-                        Awaitility.await()
+                        Waiting.await()
                                 .until(() -> redis.ask("GET", "tidemark:{a}:archived")
                                         .toString()
                                         .contains(server.api().watermark("a")));

@@ -1,17 +1,18 @@
 package dev.tidemark.catalog;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ class DeletionCrashIT {
 
     @Test
     void aDeletionThatWasCutOffIsFinishedAtTheNextStart() throws InterruptedException {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int round = 0; round < ROUNDS; round++) {
             List<String> streams = new ArrayList<>();
@@ -53,7 +54,7 @@ class DeletionCrashIT {
             for (String stream : streams) {
                 deletions.add(api.later(api.request(Api.stream(stream)).DELETE()));
             }
-            Thread.sleep(random.nextInt(10, 150));
+            Waiting.ms(random.nextInt(10, 150));
             SERVER.killAndRestart();
             for (int i = 0; i < STREAMS; i++) {
                 check(streams.get(i), deletions.get(i), "seed " + seed + ", round " + round);
@@ -75,9 +76,7 @@ class DeletionCrashIT {
 
         deleteWithoutJournal("cut");
         SERVER.killAndRestart();
-        await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptions()
-                .until(() -> journalFiles("cut").isEmpty());
+        await().ignoreExceptions().until(() -> journalFiles("cut").isEmpty());
         try (PlainRedis redis = SERVER.redis()) {
             assertEquals(List.of(), redis.texts("KEYS", "*groups*cut*"));
         }
@@ -122,7 +121,7 @@ class DeletionCrashIT {
         } else {
             assertEquals(404, status, hint);
         }
-        await(hint).atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
+        await(hint).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
         assertEquals(201, SERVER.api().append(stream, List.of("1")).status(), hint);
         assertEquals(List.of("1"), SERVER.api().payloads(Api.stream(stream) + "/events"), hint);
         assertEquals(204, SERVER.api().delete(stream).status(), hint);

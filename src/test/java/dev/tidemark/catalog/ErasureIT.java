@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,7 +48,7 @@ class ErasureIT {
     }
 
     private void awaitPlaces(String secret, Predicate<Set<String>> expected) {
-        Awaitility.await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> places(secret), expected);
+        Waiting.await().ignoreExceptions().until(() -> places(secret), expected);
     }
 
     private ServerProcess start(String youngBytes) {
@@ -94,7 +93,7 @@ class ErasureIT {
 
             assertEquals(204, server.api().delete("person-0").status());
             awaitPlaces(secret(0), Set::isEmpty);
-            Awaitility.await().until(() -> Files.notExists(tier.resolve("s/person-0")));
+            Waiting.await().until(() -> Files.notExists(tier.resolve("s/person-0")));
             awaitPlaces(secret(1), places -> places.containsAll(ARCHIVES));
             server.assertCleanLog();
         }

@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
@@ -23,12 +24,10 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,7 +195,7 @@ class LifetimesIT {
             assertEquals(4511, filtered.awaitClose());
             assertEquals(1, filtered.events().size());
             assertEquals(cursor, events.await("finished").id());
-            Awaitility.await().until(events::ended);
+            Waiting.await().until(events::ended);
 
             HttpRequest.Builder resumed = api().request(Api.stream("late") + "/events")
                     .header("Accept", "text/event-stream")
@@ -259,7 +258,7 @@ class LifetimesIT {
             assertEquals("idle", follower.await("finished").getString("reason"));
             long finishedMs = follower.events().get(1).getLong("at");
             assertTrue(finishedMs - follower.events().get(0).getLong("at") >= 1_000);
-            Awaitility.await().until(() -> api().get(Api.stream("idle")).status() == 404);
+            Waiting.await().until(() -> api().get(Api.stream("idle")).status() == 404);
             assertTrue(System.currentTimeMillis() - finishedMs >= 2_000);
         }
         String cursor = first.getString("cursor");
@@ -278,7 +277,7 @@ class LifetimesIT {
             own.put("long", "{\"expire_after\":\"3h\"}");
             own.append("done", List.of("1"));
             own.send(own.request(Api.stream("done") + "/events?finish=done").POST(HttpRequest.BodyPublishers.noBody()));
-            Awaitility.await()
+            Waiting.await()
                     .until(() -> own.watermark("done").equals(own.seam("done").getString("tail")));
             try (PlainRedis redis = PlainRedis.ofChild(dir)) {
                 redis.texts("KEYS", "*done*").forEach(key -> redis.call("DEL", key));
@@ -309,9 +308,9 @@ class LifetimesIT {
             producer.text("XADD", "run0", "*", "n", "1");
             for (int round = 0; round < 2; round++) {
                 producer.text("XADD", "run1", "*", "n", "1");
-                Awaitility.await().until(status, code -> code == 200);
+                Waiting.await().until(status, code -> code == 200);
                 producer.call("DEL", "run1");
-                Awaitility.await().atMost(Duration.ofSeconds(30)).until(status, code -> code == 404);
+                Waiting.await().until(status, code -> code == 404);
             }
             assertEquals(1, own.events(Api.stream("run0") + "/events").size());
             assertEquals(400, own.put("run0", "{\"finish_after_idle\":\"1h\"}").status());
@@ -340,9 +339,7 @@ class LifetimesIT {
                 owner.process().kill();
                 assertEquals(4504, waiting.awaitClose());
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(60))
-                    .until(() -> other.append("run", List.of("2")).status() != 503);
+            Waiting.await().until(() -> other.append("run", List.of("2")).status() != 503);
             assertEquals(409, other.append("run", List.of("2")).status());
             try (Follower behind = Follower.of(other.url(), "run", "")) {
                 assertEquals("done", behind.await("finished").getString("reason"));

@@ -1,6 +1,6 @@
 package dev.tidemark.catalog;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.http.HttpRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -169,8 +169,7 @@ class StreamsIT {
 
     /** What Redis couldn't take is removed later. */
     private static void awaitNoLeftovers(String stream) {
-        await().atMost(Duration.ofSeconds(20))
-                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+        await().ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .untilAsserted(() -> assertEquals(List.of(), leftovers(stream)));
     }
 
@@ -249,7 +248,7 @@ class StreamsIT {
 
     @Test
     void aStormOfCreationsAppendsReadsAndDeletionsLeavesNothing() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Set<String> refusals = ConcurrentHashMap.newKeySet();
         long until = System.nanoTime() + 5_000_000_000L;
         List<CompletableFuture<Void>> threads = new ArrayList<>();
@@ -309,8 +308,7 @@ class StreamsIT {
         for (int i = 0; i < 5; i++) {
             answers.add(api().append("fragile", List.of(String.valueOf(i))));
         }
-        await().atMost(Duration.ofSeconds(30))
-                .until(() -> api().append("fragile", List.of("5")).status() == 201);
+        await().until(() -> api().append("fragile", List.of("5")).status() == 201);
         List<String> expected = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             if (answers.get(i).status() == 201) {
@@ -324,11 +322,10 @@ class StreamsIT {
         for (String one : expected) {
             assertTrue(stored.contains(one), stored + " lacks " + one);
         }
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> SERVER.files().stream()
-                                .filter(file -> file.matches("archive/fragile/[^/]+"))
-                                .count()
-                        == 1);
+        await().until(() -> SERVER.files().stream()
+                        .filter(file -> file.matches("archive/fragile/[^/]+"))
+                        .count()
+                == 1);
         String generation = api().seam("fragile").getString("generation");
         SERVER.killAndRestart();
         assertEquals(generation, api().seam("fragile").getString("generation"));
@@ -350,7 +347,7 @@ class StreamsIT {
             assertTrue(status == 204 || status == 503, "status " + status);
             if (status == 503) {
                 String stream = "away-" + i;
-                await().atMost(Duration.ofSeconds(30)).until(() -> {
+                await().until(() -> {
                     int again = api().delete(stream).status();
                     return again == 204 || again == 404;
                 });

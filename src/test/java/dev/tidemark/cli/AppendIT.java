@@ -15,6 +15,7 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.LineReader;
+import dev.tidemark.support.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PipedInputStream;
@@ -30,7 +31,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -122,12 +122,12 @@ class AppendIT {
         command.start();
         writer.write("1\n2".getBytes(StandardCharsets.UTF_8));
         writer.flush();
-        Awaitility.await().until(() -> stored.equals(List.of("1")));
+        Waiting.await().until(() -> stored.equals(List.of("1")));
         writer.write("2\n".getBytes(StandardCharsets.UTF_8));
         writer.flush();
-        Awaitility.await().until(() -> stored.equals(List.of("1", "22")));
+        Waiting.await().until(() -> stored.equals(List.of("1", "22")));
         writer.close();
-        Awaitility.await().until(() -> !command.isAlive());
+        Waiting.await().until(() -> !command.isAlive());
         assertTrue(run.out().startsWith("s: 2 events"), run.out());
     }
 
@@ -362,13 +362,13 @@ class AppendIT {
         command.start();
         writer.write("1\n".getBytes(StandardCharsets.UTF_8));
         writer.flush();
-        Awaitility.await().until(() -> stored.size() == 1);
+        Waiting.await().until(() -> stored.size() == 1);
         server.stop();
         writer.write("2\n".getBytes(StandardCharsets.UTF_8));
         writer.close();
-        Awaitility.await().during(Duration.ofMillis(300)).until(command::isAlive);
+        Waiting.await().during(Duration.ofMillis(300)).until(command::isAlive);
         server.startAgain();
-        Awaitility.await().until(() -> !command.isAlive());
+        Waiting.await().until(() -> !command.isAlive());
         assertEquals(List.of("1", "2"), stored);
         assertEquals("s: 2 events, first E1, last E2\n", run.out(), run::err);
     }
@@ -415,10 +415,10 @@ class AppendIT {
         Thread command = new Thread(
                 () -> assertEquals(0, run.input("1\n2\n").at(server, "append", "s", "--retry-for", "forever")));
         command.start();
-        Awaitility.await().during(Duration.ofMillis(300)).until(command::isAlive);
+        Waiting.await().during(Duration.ofMillis(300)).until(command::isAlive);
         server.answer(this::keep);
         server.startAgain();
-        Awaitility.await().until(() -> !command.isAlive());
+        Waiting.await().until(() -> !command.isAlive());
         assertEquals(List.of("1", "2"), stored);
     }
 
@@ -473,7 +473,7 @@ class AppendIT {
 
     private static void pause() {
         try {
-            Thread.sleep(250);
+            Waiting.interruptibly(250);
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

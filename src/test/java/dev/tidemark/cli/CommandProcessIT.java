@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer.Answer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,7 +53,7 @@ class CommandProcessIT {
     }
 
     private static int exitCode(Process process) throws InterruptedException {
-        boolean ended = process.waitFor(60, TimeUnit.SECONDS);
+        boolean ended = process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         if (!ended) {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly().onExit().join();
@@ -105,7 +105,7 @@ class CommandProcessIT {
         Process tail = shell(
                 listening + " true 2>/dev/null && L='" + listening + "'; exec $L $T tail s -f --output data",
                 "C.UTF-8");
-        Awaitility.await().atMost(60, TimeUnit.SECONDS).until(() -> out().equals("1\n"));
+        Waiting.await().until(() -> out().equals("1\n"));
         Process kill = new ProcessBuilder("sh", "-c", "kill -INT " + tail.pid()).start();
         assertEquals(0, exitCode(kill));
         assertEquals(SIGNAL_INTERRUPT, exitCode(tail));

@@ -1,5 +1,6 @@
 package dev.tidemark.cli;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
@@ -147,7 +148,7 @@ public final class FakeServer implements AutoCloseable {
 
     private static <T> T done(io.vertx.core.Future<T> future) {
         try {
-            return future.await(10, TimeUnit.SECONDS);
+            return future.await(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new IllegalStateException(e);
         }

@@ -1,6 +1,6 @@
 package dev.tidemark.cli;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -21,10 +21,10 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,11 +43,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Filters of the command line and of the Java client below it. The server's search for a tail stops after about 500 events. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FilterOptionIT {
     private static final int EVENTS = 2_000;
     private static final String RARE = "@.n == 7 || @.n == 900 || @.n == 901 || @.n >= 1998";
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     /** Another program's Redis. */
     private static final RedisProcess REDIS = RedisProcess.start("--appendfsync", "no");
@@ -150,13 +149,13 @@ class FilterOptionIT {
         }
 
         void awaitNumbers(List<Integer> expected) {
-            await().atMost(PATIENCE).untilAsserted(() -> assertEquals(expected, numbers(run), run::err));
+            await().untilAsserted(() -> assertEquals(expected, numbers(run), run::err));
         }
 
         @Override
         public void close() {
             thread.interrupt();
-            await().atMost(PATIENCE).until(() -> !thread.isAlive());
+            await().until(() -> !thread.isAlive());
         }
     }
 
@@ -217,7 +216,7 @@ class FilterOptionIT {
     @ValueSource(strings = {"tail", "read"})
     void aStreamThatIsMadeLaterIsFilteredToo(String command) {
         try (Following late = new Following(SERVER.url(), "@.n > 2", command + " later-" + command + " -f")) {
-            await().atMost(PATIENCE).until(() -> late.run.err().contains("waiting for it"));
+            await().until(() -> late.run.err().contains("waiting for it"));
             append("later-" + command, 0, 5);
             late.awaitNumbers(List.of(3, 4));
         }
@@ -231,8 +230,7 @@ class FilterOptionIT {
                             n -> assertNotNull(redis.text("XADD", "orders", "*", "n", "" + n, "pad", "x".repeat(150))));
         }
         assertTrue(client.create("orders", Map.of("adopt", Map.of())));
-        await().atMost(PATIENCE)
-                .ignoreExceptions()
+        await().ignoreExceptions()
                 .until(() -> numbers(client.tail("orders", 1).events().stream()).equals(List.of(1_999)));
         String filter = RARE.replace("@.n", "number(@.n)");
         assertEquals(List.of(900, 901, 1_998, 1_999), printed(filter, "tail orders -n 4"));
@@ -328,7 +326,7 @@ class FilterOptionIT {
             };
             try (Subscription subscription =
                     client.subscribe("long", Follow.tail(2).filter(filter), subscriber)) {
-                await().atMost(PATIENCE).until(caughtUp::isDone);
+                await().until(caughtUp::isDone);
                 assertEquals(List.of(client.tail("long", 2, filter).next(), 1_990), told);
                 assertEquals(client.tail("long", 0).cursor(), subscription.cursor());
             }

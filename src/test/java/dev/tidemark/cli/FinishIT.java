@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.net.httpserver.HttpServer;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -20,14 +21,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands and streams that end, against a real server. Its clock is two hours behind that of the commands. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FinishIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "-7200s"));
@@ -70,7 +70,7 @@ class FinishIT {
                 .mapToObj(i -> CompletableFuture.supplyAsync(
                         () -> exit(runs.get(i), lines.get(i) + " --output data"), task -> new Thread(task).start()))
                 .toList();
-        Awaitility.await().until(() -> runs.stream().allMatch(run -> run.err().contains("waiting for it")));
+        Waiting.await().until(() -> runs.stream().allMatch(run -> run.err().contains("waiting for it")));
         ok("1\n2\n", "append run --finish-after-idle 1h --expire-after 1d");
         assertTrue(ok("", "append run --finish failed").out().endsWith("0 events; finished\n"));
         assertEquals(

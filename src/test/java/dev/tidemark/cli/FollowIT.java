@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.support.Waiting;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class FollowIT {
     }
 
     private void awaitOut(String text) {
-        Awaitility.await().untilAsserted(() -> assertEquals(text, run.out()));
+        Waiting.await().untilAsserted(() -> assertEquals(text, run.out()));
     }
 
     private List<String> uris() {
@@ -96,7 +96,7 @@ class FollowIT {
             event(stream, 3);
         });
         server.stop();
-        Awaitility.await().until(() -> run.err().contains("trying again"));
+        Waiting.await().until(() -> run.err().contains("trying again"));
         server.startAgain();
         awaitOut("1\n2\n3\n");
         assertEquals(
@@ -177,7 +177,7 @@ class FollowIT {
         follow();
         StringBuilder all = new StringBuilder();
         IntStream.rangeClosed(1, count).forEach(i -> all.append(i).append('\n'));
-        Awaitility.await().until(() -> run.out().length() >= all.length());
+        Waiting.await().until(() -> run.out().length() >= all.length());
         assertTrue(run.out().contentEquals(all), () -> "of " + run.out().length() + " bytes");
     }
 
@@ -189,7 +189,7 @@ class FollowIT {
             event(stream, 1, large);
         });
         follow();
-        Awaitility.await().until(() -> run.out().equals(large + "\n"));
+        Waiting.await().until(() -> run.out().equals(large + "\n"));
     }
 
     @Test
@@ -213,7 +213,7 @@ class FollowIT {
         });
         run.outputClosedAfter(1);
         Thread command = follow();
-        Awaitility.await().until(() -> !command.isAlive());
+        Waiting.await().until(() -> !command.isAlive());
         assertEquals(0, exitCode.get());
         assertEquals("1\n", run.out());
         assertEquals("", run.err());
@@ -256,7 +256,7 @@ class FollowIT {
                         503,
                         "\"type\":\"urn:tidemark:problem:unavailable\",\"title\":\"Unavailable\",\"detail\":\"soon\",\"retryable\":true"));
         follow();
-        Awaitility.await().until(() -> server.requests().size() >= 2);
+        Waiting.await().until(() -> server.requests().size() >= 2);
         server.onStream(stream -> {
             hello(stream, "c0");
             event(stream, 1);
@@ -272,7 +272,7 @@ class FollowIT {
                         404,
                         "\"type\":\"urn:tidemark:problem:not_found\",\"title\":\"Not found\",\"detail\":\"none\",\"retryable\":false"));
         follow("--view", "sealed");
-        Awaitility.await().until(() -> server.requests().size() >= 3);
+        Waiting.await().until(() -> server.requests().size() >= 3);
         server.onStream(stream -> {
             hello(stream, "c0");
             event(stream, 1);

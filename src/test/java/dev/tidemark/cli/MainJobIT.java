@@ -1,6 +1,6 @@
 package dev.tidemark.cli;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -63,8 +62,7 @@ class MainJobIT {
         command("streams", "create", "flights", "--set", "live_max_events=" + WINDOW);
         Command appended = command("append", "flights", flights.toString());
         assertTrue(appended.text().contains("20000 events"), appended.text());
-        await().atMost(Duration.ofSeconds(30))
-                .until(() -> seam().getInteger("live_events") <= WINDOW + CHUNK_EVENTS_MAX);
+        await().until(() -> seam().getInteger("live_events") <= WINDOW + CHUNK_EVENTS_MAX);
     }
 
     private static Command command(String... words) {
@@ -79,7 +77,7 @@ class MainJobIT {
     @Order(1)
     @Tag("F10")
     void theLiveLogKeepsItsWindowAndTheArchiveHasTheRest() {
-        await().atMost(Duration.ofSeconds(30)).until(() -> seam().getInteger("live_events") == WINDOW);
+        await().until(() -> seam().getInteger("live_events") == WINDOW);
         JsonObject seam = seam();
         assertTrue(seam.getInteger("archived_events") >= lines.size() - WINDOW, seam.encode());
         assertEquals(0, seam.getInteger("over_retained"), seam.encode());

@@ -1,12 +1,12 @@
 package dev.tidemark.client;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.proxy.FrontProxy;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * 502.
  */
 @Tag("clients")
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class BrowserIT {
     private static final Chromium CHROMIUM = new Chromium();
     /** A page that logs what {@code follow} gives. */
@@ -95,7 +95,7 @@ class BrowserIT {
         proxy.badGateway(true);
         SERVER.stopAndRestart();
         append(3);
-        await().atMost(Duration.ofSeconds(30)).until(() -> proxy.refused() >= 2);
+        await().until(() -> proxy.refused() >= 2);
         proxy.badGateway(false);
         assertShown();
         append(1);
@@ -103,8 +103,7 @@ class BrowserIT {
         assertEquals(List.of(), CHROMIUM.logged("error"));
         assertEquals(List.of(), CHROMIUM.logged("warn"));
         assertEquals(204, SERVER.api().delete("greetings").status());
-        await().atMost(Duration.ofSeconds(30))
-                .until(() -> !CHROMIUM.logged("error").isEmpty());
+        await().until(() -> !CHROMIUM.logged("error").isEmpty());
         assertEquals(
                 "following 'greetings' ended: stream 'greetings' was deleted",
                 CHROMIUM.logged("error").get(0).getString(0));
@@ -114,7 +113,7 @@ class BrowserIT {
     void theChartWaitsForItsStreamAndGoesOnAfterARestart() throws Exception {
         try (FrontProxy proxy = new FrontProxy(SERVER::url)) {
             CHROMIUM.openAt(proxy.url() + "/examples/chart?stream=sensors&field=t");
-            await().atMost(Duration.ofSeconds(30)).until(() -> CHROMIUM.title().equals("Live chart"));
+            await().until(() -> CHROMIUM.title().equals("Live chart"));
             for (int t = 20; t < 22; t++) {
                 assertEquals(
                         201,
@@ -122,8 +121,7 @@ class BrowserIT {
                                 .append("sensors", List.of("{\"t\":" + t + "}"))
                                 .status());
                 String title = t + " – t of sensors";
-                await().atMost(Duration.ofSeconds(30))
-                        .until(() -> CHROMIUM.title().equals(title));
+                await().until(() -> CHROMIUM.title().equals(title));
                 SERVER.killAndRestart();
             }
         }

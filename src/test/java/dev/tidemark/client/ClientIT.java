@@ -1,6 +1,6 @@
 package dev.tidemark.client;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Numbers;
@@ -31,9 +33,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client against the real server. */
 @Tag("client")
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ClientIT {
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -119,8 +121,8 @@ class ClientIT {
         Subscription subscription = client().subscribe("short", Follow.latest(), event -> {});
         await().until(() -> !subscription.cursor().isEmpty());
         client().delete("short");
-        ExecutionException end =
-                assertThrows(ExecutionException.class, () -> subscription.done().get(20, TimeUnit.SECONDS));
+        ExecutionException end = assertThrows(
+                ExecutionException.class, () -> subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         assertEquals(404, ((TidemarkException) end.getCause()).status());
     }
 

@@ -10,14 +10,13 @@ import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.cli.FakeServer.Request;
 import dev.tidemark.client.wire.Ids;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.support.Waiting;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -224,7 +223,7 @@ class DirectIT {
         home.answer(request -> node(request, GENERATION));
         owner.answer(request -> node(request, GENERATION));
         Producer producer = client.producer("s", "p", 0);
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> {
+        Waiting.await().until(() -> {
             var unused = producer.append(EVENT);
             return !appends(owner).isEmpty();
         });
@@ -259,7 +258,7 @@ class DirectIT {
         home.answer(request -> node(request, GENERATION));
         owner.answer(request -> node(request, "0000000else"));
         Producer producer = client.producer("s", "p", 0);
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> {
+        Waiting.await().until(() -> {
             var unused = producer.append(EVENT);
             return !owner.requests().isEmpty() && producer.seq() > 5;
         });

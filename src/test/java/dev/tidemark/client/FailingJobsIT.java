@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.GroupCaller;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The deliveries that count, and what a worker leaves behind. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FailingJobsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

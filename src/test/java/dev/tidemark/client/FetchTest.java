@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.wire.SizedResponse;
 import dev.tidemark.support.SelfSigned;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The test's thread plays the node. */
-@Timeout(60)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FetchTest {
     private static final String HEAD = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n";
 
@@ -148,7 +149,7 @@ class FetchTest {
     @Test
     void anUnusedConnectionIsClosed() throws Exception {
         try (Socket client = openedByAFirstRequest()) {
-            client.setSoTimeout(30_000);
+            client.setSoTimeout(Waiting.DEADLINE_MS);
             assertEquals(-1, client.getInputStream().read());
         }
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.proxy.FrontProxy;
 import io.vertx.core.json.JsonObject;
@@ -15,13 +16,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client and streams that end, against a real server. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FinishClientIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -58,7 +58,7 @@ class FinishClientIT {
     void aSubscriberWaitsForItsStreamAndEndsWithTheFinish() {
         Calls calls = new Calls();
         Subscription subscription = client.subscribe("run", Follow.latest().waiting(), calls);
-        Awaitility.await().until(() -> calls.seen.contains("waiting"));
+        Waiting.await().until(() -> calls.seen.contains("waiting"));
         Producer producer =
                 client.producer("run").finishAfterIdle(Duration.ofHours(1)).expireAfter(Duration.ofDays(1));
         producer.append(NewEvent.json("1"));
@@ -90,7 +90,7 @@ class FinishClientIT {
             Calls calls = new Calls();
             Subscription subscription = TidemarkClient.at(proxy.url())
                     .subscribe("between", Follow.latest().waiting(), calls);
-            Awaitility.await().until(() -> calls.seen.contains("waiting"));
+            Waiting.await().until(() -> calls.seen.contains("waiting"));
             proxy.badGateway(true);
             SERVER.stopAndRestart();
             TidemarkClient.at(SERVER.url()).producer("between").finish(List.of(NewEvent.json("1")), "done");
@@ -136,7 +136,7 @@ class FinishClientIT {
             }
         });
         producer.finish("done");
-        Awaitility.await().until(() -> group.show().acknowledged() == 1);
+        Waiting.await().until(() -> group.show().acknowledged() == 1);
         assertFalse(group.take("other", 1, Duration.ZERO).finished());
         group.release("other", List.of(held.events().get(0).id()), Duration.ZERO);
         worker.done().join();

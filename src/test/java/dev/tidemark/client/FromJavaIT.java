@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +45,7 @@ class FromJavaIT {
     }
 
     @Test
-    @Timeout(60)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     void whatTheDocumentShowsRunsAndDoesWhatItSays(@TempDir Path folder) throws Exception {
         String document = Files.readString(Path.of("docs/java.md"));
         assertTrue(document.contains("java -cp target/tidemark-client.jar FromJava.java"));
@@ -56,7 +57,7 @@ class FromJavaIT {
                 .redirectErrorStream(true)
                 .start();
         String out = new String(running.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(running.waitFor(30, TimeUnit.SECONDS), out);
+        assertTrue(running.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS), out);
         assertEquals(0, running.exitValue(), out);
         List<String> lines = out.lines().toList();
         assertTrue(lines.get(0).matches("tail EVT\\w{11} 1"), out);

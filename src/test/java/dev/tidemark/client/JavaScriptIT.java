@@ -1,12 +1,13 @@
 package dev.tidemark.client;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.proxy.FrontProxy;
@@ -20,7 +21,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code tidemark.js} in Node.js and in Chromium: the cases of {@code src/test/js/cases.mjs}, and the examples of the documents. */
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class JavaScriptIT {
     private static final Chromium CHROMIUM = new Chromium();
 
@@ -219,9 +219,8 @@ class JavaScriptIT {
                 Dropping mute = new Dropping(1)) {
             String program = program(SERVER.url() + "/tidemark.js", "page-", cases, lossy, mute);
             CHROMIUM.open("<script type=module>" + program + "</script>");
-            await().atMost(Duration.ofSeconds(120))
-                    .untilAsserted(() ->
-                            assertEquals(cases.size(), logged().size(), logged() + " " + CHROMIUM.logged("error")));
+            await().untilAsserted(() ->
+                    assertEquals(cases.size(), logged().size(), logged() + " " + CHROMIUM.logged("error")));
             assertEquals(cases, logged());
         }
     }
@@ -247,9 +246,8 @@ class JavaScriptIT {
     @Test
     void theExampleOfTheManualRuns() throws Exception {
         CHROMIUM.open("<script type=module>" + example("docs/javascript.md", "manual") + "</script>");
-        await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertEquals(
-                        "[[{\"order\":17}], [{\"order\":18}], [{\"order\":19}]]",
-                        CHROMIUM.logged("log").toString()));
+        await().untilAsserted(() -> assertEquals(
+                "[[{\"order\":17}], [{\"order\":18}], [{\"order\":19}]]",
+                CHROMIUM.logged("log").toString()));
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Refusals that the client gets over: an expired token, and the fields that an older server lacks. */
-@Timeout(60)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RefusalsIT {
     private static final Answer EXPIRED = Answer.problem(401, "\"title\":\"Unauthorized\"");
     private static final Answer NO_STREAMS = json("{'streams':[],'next':null}");

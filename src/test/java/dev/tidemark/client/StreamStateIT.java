@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -17,14 +18,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Writers and readers whose stream isn't as they think. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class StreamStateIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -143,8 +143,7 @@ class StreamStateIT {
         try (OutputStream input = append.getOutputStream()) {
             input.write(new byte[] {'1', '\n'});
             input.flush();
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
+            Waiting.await()
                     .ignoreExceptions()
                     .until(() -> tidemark.tail(stream, 1).events().size() == 1);
             tidemark.delete(stream);

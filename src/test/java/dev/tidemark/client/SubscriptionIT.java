@@ -1,6 +1,6 @@
 package dev.tidemark.client;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer;
+import dev.tidemark.support.Waiting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What a subscription makes of a server that stops, closes, refuses, is silent, or sends more than can be taken. */
 @Tag("client")
-@Timeout(60)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class SubscriptionIT {
     private final FakeServer server = new FakeServer();
     private final TidemarkClient client = TidemarkClient.at(server.url());
@@ -173,7 +174,7 @@ class SubscriptionIT {
         try (Subscription subscription = client.subscribe("s", Follow.earliest(), slow)) {
             await().pollInterval(Duration.ofMillis(300)).until(() -> {
                 int before = sent.get();
-                TimeUnit.MILLISECONDS.sleep(250);
+                Waiting.interruptibly(250);
                 return before > 0 && sent.get() == before;
             });
             // Little fetched ahead, and what sockets and the fake server's own queue hold.
@@ -204,8 +205,8 @@ class SubscriptionIT {
                     "\"problem\":\"urn:tidemark:problem:not_found\",\"status\":404,\"detail\":\"none\",\"retryable\":false");
         });
         Subscription subscription = client.subscribe("s", Follow.latest(), told);
-        ExecutionException end =
-                assertThrows(ExecutionException.class, () -> subscription.done().get(10, TimeUnit.SECONDS));
+        ExecutionException end = assertThrows(
+                ExecutionException.class, () -> subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         TidemarkException why = assertInstanceOf(TidemarkException.class, end.getCause());
         assertEquals(404, why.status());
         assertEquals("urn:tidemark:problem:not_found", why.type());
@@ -214,8 +215,8 @@ class SubscriptionIT {
     }
 
     private static TidemarkException endOf(Subscription subscription) {
-        ExecutionException end =
-                assertThrows(ExecutionException.class, () -> subscription.done().get(20, TimeUnit.SECONDS));
+        ExecutionException end = assertThrows(
+                ExecutionException.class, () -> subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         return assertInstanceOf(TidemarkException.class, end.getCause());
     }
 
@@ -366,7 +367,9 @@ class SubscriptionIT {
         await().until(() -> !slow.calls.isEmpty());
         Thread closer = new Thread(subscription::close);
         closer.start();
-        assertTrue(gone.await(10, TimeUnit.SECONDS), "the server wasn't told while the subscriber was busy");
+        assertTrue(
+                gone.await(Waiting.DEADLINE_S, TimeUnit.SECONDS),
+                "the server wasn't told while the subscriber was busy");
         hold.countDown();
         closer.join();
         assertEquals(List.of("EVT1", "ended "), slow.calls);
@@ -404,8 +407,8 @@ class SubscriptionIT {
             }
         };
         Subscription subscription = client.subscribe("s", Follow.latest(), failing);
-        ExecutionException end =
-                assertThrows(ExecutionException.class, () -> subscription.done().get(10, TimeUnit.SECONDS));
+        ExecutionException end = assertThrows(
+                ExecutionException.class, () -> subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         TidemarkException why = assertInstanceOf(TidemarkException.class, end.getCause());
         assertEquals(TidemarkException.SUBSCRIBER_FAILED, why.type());
         assertEquals(mine, why.getCause());
@@ -424,8 +427,8 @@ class SubscriptionIT {
         });
         List<String> seen = new CopyOnWriteArrayList<>();
         Subscription subscription = client.subscribe("s", Follow.after("c0"), event -> seen.add(event.id()));
-        ExecutionException end =
-                assertThrows(ExecutionException.class, () -> subscription.done().get(10, TimeUnit.SECONDS));
+        ExecutionException end = assertThrows(
+                ExecutionException.class, () -> subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         assertEquals(
                 TidemarkException.GAP,
                 assertInstanceOf(TidemarkException.class, end.getCause()).type());
@@ -440,7 +443,7 @@ class SubscriptionIT {
             hello(stream, "c0");
         });
         try (Subscription subscription = client.subscribe("s", Follow.latest().heartbeatSeconds(1), told)) {
-            await().atMost(Duration.ofSeconds(20)).until(() -> connections.get() == 2);
+            await().until(() -> connections.get() == 2);
             assertNotNull(subscription.cursor());
         }
         assertEquals("disconnected", told.calls.get(0));
@@ -471,7 +474,7 @@ class SubscriptionIT {
         hold.countDown();
         closer.join();
         assertEquals(List.of("EVT1", "ended "), slow.calls);
-        assertNull(subscription.done().get(1, TimeUnit.SECONDS));
+        assertNull(subscription.done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         subscription.close();
     }
 
@@ -490,7 +493,7 @@ class SubscriptionIT {
             own[0].close();
         });
         known.countDown();
-        assertNull(own[0].done().get(10, TimeUnit.SECONDS));
+        assertNull(own[0].done().get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         assertEquals(1, seen.get());
         assertEquals("c1", own[0].cursor());
     }

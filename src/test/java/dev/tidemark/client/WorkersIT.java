@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.proxy.FrontProxy;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumer groups from the Java client and the command line. */
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class WorkersIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

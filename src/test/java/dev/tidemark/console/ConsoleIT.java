@@ -11,6 +11,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupCaller;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console in a real browser. */
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ConsoleIT {
     /** More of them: {@code -Dtidemark.streams=10000}. */
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 300);
@@ -97,7 +97,7 @@ class ConsoleIT {
                     .mapToObj(n -> "{\"n\":" + n + ",\"big\":" + BIG + "}")
                     .toList();
             assertEquals(201, SERVER.api().append(stream, lines).status());
-            TimeUnit.MILLISECONDS.sleep(100);
+            Waiting.interruptibly(100);
         }
     }
 

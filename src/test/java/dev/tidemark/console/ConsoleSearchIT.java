@@ -1,6 +1,6 @@
 package dev.tidemark.console;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +10,7 @@ import dev.tidemark.access.TokensFile;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
@@ -21,7 +22,6 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console's search, columns and download in a real browser. A longer log: {@code -Dtidemark.events=1000000}. */
-@Timeout(600)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ConsoleSearchIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 10_000);
     private static final int BATCH = 2_000;
@@ -133,7 +133,7 @@ class ConsoleSearchIT {
     private static List<String> downloaded(String name) throws IOException {
         Path file = downloads.resolve(name);
         page.awaitText(name + " has");
-        await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(file) && Files.size(file) > 0);
+        await().until(() -> Files.exists(file) && Files.size(file) > 0);
         String text = Files.readString(file);
         Files.delete(file);
         assertEquals(name.endsWith(".csv"), text.startsWith("\uFEFF"), "only CSV has a byte order mark");

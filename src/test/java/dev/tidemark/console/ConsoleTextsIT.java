@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
 import io.vertx.core.json.Json;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The filters and the CSV that the console writes, for random texts. Its modules run in Node.js, and the server's code judges the filters. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 @Smoke
 class ConsoleTextsIT {
     private static final int SEEDS = Integer.getInteger("tidemark.seeds", 300);

@@ -3,16 +3,15 @@ package dev.tidemark.console;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupCaller;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,7 +48,7 @@ class ConsoleTroubleIT {
                     DEAD,
                     group.settle("reject", "w", jobs, ",'reason':'" + MARKUP + "'")
                             .getInteger("count"));
-            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> idleStreams() == STREAMS);
+            Waiting.await().until(() -> idleStreams() == STREAMS);
 
             page.resize(390, 800);
             page.open(SERVER.url() + "/");

@@ -6,12 +6,12 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.Producer;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Streams that end, in the console and on the example page, in a real browser. */
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class FinishPagesIT {
     private static final String ANSWER = "document.querySelector('#answer').textContent";
 
@@ -67,7 +67,7 @@ class FinishPagesIT {
         assertEquals(false, page.value("document.querySelector('.head').innerText.includes('Append')"));
         // Two more looks at the stream take longer than the first pause before a new connection.
         long looks = requests("/job/record");
-        Awaitility.await().until(() -> requests("/job/record") >= looks + 2);
+        Waiting.await().until(() -> requests("/job/record") >= looks + 2);
         assertEquals(1, requests("/job/subscribe"));
 
         page.open(SERVER.url() + "/#");

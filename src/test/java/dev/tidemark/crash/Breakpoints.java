@@ -14,6 +14,7 @@ import com.sun.jdi.event.EventSet;
 import com.sun.jdi.request.BreakpointRequest;
 import com.sun.jdi.request.EventRequest;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +115,7 @@ final class Breakpoints implements AutoCloseable {
     private List<Method> methods(NamedPoint point) throws InterruptedException {
         List<ReferenceType> types = machine.classesByName(point.type());
         for (int i = 0; types.isEmpty() && i < REACHED_MS_MAX / 10; i++) {
-            Thread.sleep(10);
+            Waiting.ms(10);
             types = machine.classesByName(point.type());
         }
         List<Method> methods = types.stream()

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.load.ResumingFollower;
@@ -36,7 +39,7 @@ class CleanStopIT {
     /** For the JVM to end on a busy machine. */
     private static final long EXTRA_MS = 20_000;
 
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     private final AtomicReference<Api> api = new AtomicReference<>();
     private final List<AutoCloseable> toClose = new ArrayList<>();
@@ -88,7 +91,7 @@ class CleanStopIT {
         long beganNs = System.nanoTime();
         assertEquals(ServerProcess.TERMINATED, first.terminate());
         long tookMs = (System.nanoTime() - beganNs) / 1_000_000;
-        assertTrue(tookMs < SHUTDOWN_MS + EXTRA_MS, () -> "the stop took " + tookMs + " ms");
+        Speed.expect("the stop", tookMs, SHUTDOWN_MS + EXTRA_MS);
         assertFalse(redis.get().isAlive(), "the child Redis outlived a clean stop");
         // Without a redis-server on the PATH the one in the jar runs, with a warning of its holes.
         assertFalse(
@@ -149,7 +152,7 @@ class CleanStopIT {
                 assertTrue(told.get(0).getBoolean("retryable"), told::toString);
                 assertTrue(isRefused(open), "an append was taken during the stop");
                 assertTrue(server.process().isAlive());
-                Thread.sleep(slowMs);
+                Waiting.ms(slowMs);
             });
         }
         server.awaitEnd();
@@ -214,9 +217,9 @@ class CleanStopIT {
             ServerProcess server = ServerProcess.launch(data, Map.of(), List.of());
             toClose.add(0, server);
             while (!Files.exists(data.resolve("lock"))) {
-                Thread.sleep(10);
+                Waiting.ms(10);
             }
-            Thread.sleep(pauseMs);
+            Waiting.ms(pauseMs);
             int code = server.terminate();
             assertTrue(code == ServerProcess.TERMINATED || code == 1, () -> code + ": " + server.log());
             assertEquals(Optional.empty(), server.redis().filter(ProcessHandle::isAlive), "a Redis is left");

@@ -4,19 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ContainerIT {
     private static final String STREAM = "flights";
     private static final int ROUNDS = Integer.getInteger("tidemark.container.rounds", 3);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     /** A process id space of its own, with a view of it in /proc; whoever ends the first ends all. */
     private static final List<String> CONTAINER =
@@ -103,11 +104,11 @@ class ContainerIT {
             all.addAll(more);
             var unused = api.later(
                     api.request(Api.stream(STREAM) + "/fold").POST(java.net.http.HttpRequest.BodyPublishers.noBody()));
-            Thread.sleep(random.nextInt(60));
+            Waiting.ms(random.nextInt(60));
             server.kill();
             server.assertCleanLog();
         }
-        assertTrue(slowestMs < 10_000, "folding took " + slowestMs + " ms after a start");
+        Speed.expect("folding after a start", slowestMs, 10_000);
 
         ServerProcess first = launch();
         first.awaitReady();
@@ -124,9 +125,7 @@ class ContainerIT {
         all.add("\"last\"");
         assertEquals(200, first.api().fold(STREAM).status());
         assertEquals(all, first.api().payloads(Api.stream(STREAM) + "/events"));
-        Awaitility.await("healthy")
-                .atMost(Duration.ofSeconds(10))
-                .until(() -> first.api().get("/health/ready").status() == 200);
+        Waiting.await("healthy").until(() -> first.api().get("/health/ready").status() == 200);
         Command verified = Command.against(first.url(), "verify", STREAM);
         assertEquals(0, verified.exit(), verified::text);
         first.assertCleanLog();

@@ -2,6 +2,7 @@ package dev.tidemark.crash;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.load.Ledger;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-1")
 class CrashHarnessIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 4);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     /** Rounds on one data directory; then it is checked as a whole, and the next begins. */
     private static final int SCENE_ROUNDS = 15;

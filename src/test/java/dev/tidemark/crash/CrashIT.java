@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ResumingFollower;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-1")
 class CrashIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 2);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final String STREAM = "flights";
     private static final int LIVE_MAX_EVENTS = 1_000;
     private static final Map<String, String> ENVIRONMENT = Map.of("TIDEMARK_FOLD_MAX_LAG", "200ms");

@@ -3,6 +3,7 @@ package dev.tidemark.crash;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import dev.tidemark.support.load.Ledger;
@@ -120,7 +121,7 @@ final class CrashScene implements AutoCloseable {
             writer.awaitAcked(1);
         }
         long recoveryMs = (System.nanoTime() - beganNs) / 1_000_000;
-        Thread.sleep(random.nextInt(300));
+        Waiting.ms(random.nextInt(300));
         writers().forEach(NumberedWriter::stop);
         for (WatchedStream stream : streams) {
             stream.settle(ledger);
@@ -133,7 +134,7 @@ final class CrashScene implements AutoCloseable {
         NamedPoint point = fault.point();
         AtomicReference<Long> overNs = new AtomicReference<>(0L);
         if (point == null) {
-            Thread.sleep(random.nextInt(800));
+            Waiting.ms(random.nextInt(800));
             overNs.set(act(fault.act(), ledger));
         } else {
             int passage = 1 + random.nextInt(point.passageMax());
@@ -194,7 +195,7 @@ final class CrashScene implements AutoCloseable {
         paused = true;
         Signals.send("STOP", server.pid());
         try {
-            Thread.sleep(TAIL_TIMEOUT_MS + random.nextInt(1_000));
+            Waiting.ms(TAIL_TIMEOUT_MS + random.nextInt(1_000));
             switch (random.nextInt(3)) {
                 case 0 -> refused(ledger, "on the data directory", data);
                 case 1 -> refused(ledger, "on the same Redis", otherDirectory(), "--redis", redisUrl());
@@ -209,7 +210,7 @@ final class CrashScene implements AutoCloseable {
         long pid = server.redis().orElseThrow().pid();
         Signals.send("STOP", pid);
         try {
-            Thread.sleep(300 + random.nextInt(2_500));
+            Waiting.ms(300 + random.nextInt(2_500));
         } finally {
             Signals.send("CONT", pid);
         }

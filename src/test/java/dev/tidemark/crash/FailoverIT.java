@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisCluster;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Ledger;
 import dev.tidemark.support.load.NumberedWriter;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,7 +86,7 @@ class FailoverIT {
         }
 
         void awaitOrders(String... payloads) {
-            Awaitility.await("the adopted stream has all")
+            Waiting.await("the adopted stream has all")
                     .until(() -> server.api().payloads(Api.stream("orders") + "/events"), List.of(payloads)::equals);
         }
 
@@ -94,7 +94,7 @@ class FailoverIT {
         void awaitFoldedWithoutReplicas() {
             assertTrue(server.api().get("/health/ready").text().contains("Redis has 0 of 1 replicas"));
             stream.writers().forEach(NumberedWriter::stop);
-            Awaitility.await("all is folded").until(() -> {
+            Waiting.await("all is folded").until(() -> {
                 JsonObject seam = server.api().seam(STREAM);
                 return Objects.equals(seam.getString("tail"), seam.getString("watermark"));
             });
@@ -194,7 +194,7 @@ class FailoverIT {
     }
 
     private static void awaitInfo(RedisProcess redis, String section, String line) {
-        Awaitility.await(line).until(() -> redis.ask("INFO", section).toString().contains(line));
+        Waiting.await(line).until(() -> redis.ask("INFO", section).toString().contains(line));
     }
 
     private static long sinceMs(long ns) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -267,18 +268,18 @@ class BurstIT {
         }
         for (int kill = 0; kill < 3; kill++) {
             int before = told.stored().size();
-            long until = System.nanoTime() + 60_000_000_000L;
+            long until = Waiting.deadlineNs();
             while (told.stored().size() < before + 30) {
                 assertTrue(System.nanoTime() < until, "appends don't succeed again");
-                Thread.sleep(10);
+                Waiting.ms(10);
             }
             SERVER.process().killRedis();
         }
         int before = told.stored().size();
-        long until = System.nanoTime() + 60_000_000_000L;
+        long until = Waiting.deadlineNs();
         while (told.stored().size() < before + 10) {
             assertTrue(System.nanoTime() < until, "appends don't succeed again");
-            Thread.sleep(10);
+            Waiting.ms(10);
         }
         over.set(true);
         writers.forEach(CompletableFuture::join);

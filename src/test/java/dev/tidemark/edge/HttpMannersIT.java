@@ -2,10 +2,12 @@ package dev.tidemark.edge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.http.RawClient;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -45,13 +47,13 @@ class HttpMannersIT {
             long startNs = System.nanoTime();
             client.send(POST + "Content-Type: application/json\r\nContent-Length: 7\r\nExpect: 100-continue\r\n\r\n");
             assertEquals(100, client.answer().status());
-            assertTrue(System.nanoTime() - startNs < 900_000_000L, "curl waits a second");
+            Speed.expectSince("100 Continue, for which curl waits a second,", startNs, 900);
             assertEquals(201, client.send("{\"a\":1}").answer().status());
         }
         long startNs = System.nanoTime();
         assertEquals(413, ask(POST + "Content-Length: " + (BODY_MAX + 1) + "\r\nExpect: 100-continue\r\n\r\n"));
         assertEquals(417, ask(POST + "Content-Length: 9\r\nExpect: more\r\n\r\n"));
-        assertTrue(System.nanoTime() - startNs < 1_500_000_000L);
+        Speed.expectSince("two refusals", startNs, 1_500);
     }
 
     @Test
@@ -106,13 +108,15 @@ class HttpMannersIT {
                 client.send(start);
                 long startNs = System.nanoTime();
                 boolean over = false;
-                while (!over && System.nanoTime() - startNs < 15_000_000_000L) {
+                long untilNs = Waiting.deadlineNs();
+                while (!over) {
+                    assertTrue(System.nanoTime() < untilNs, "the server waits without end");
                     Waiting.ms(700);
                     over = client.in.available() > 0;
                     client.send(over ? "" : "1");
                 }
                 assertEquals(408, client.answer().status());
-                assertTrue(System.nanoTime() - startNs < 10_000_000_000L);
+                Speed.expectSince("the refusal", startNs, 10_000);
             }
         }
     }
@@ -158,15 +162,14 @@ class HttpMannersIT {
             // Control characters without end.
             byte[] controls = new byte[1 << 10];
             long startNs = System.nanoTime();
-            try {
-                while (System.nanoTime() - startNs < 15_000_000_000L) {
+            long untilNs = Waiting.deadlineNs();
+            assertThrows(SocketException.class, () -> {
+                while (System.nanoTime() < untilNs) {
                     client.send(controls);
                     Waiting.ms(50);
                 }
-            } catch (SocketException closed) {
-                assertTrue(System.nanoTime() - startNs < 10_000_000_000L, "within the idle timeout");
-            }
-            assertTrue(System.nanoTime() - startNs < 10_000_000_000L, "it takes them without end");
+            });
+            Speed.expectSince("the close", startNs, 10_000);
         }
         assertEquals(200, SERVER.api().get("/health/live").status());
     }

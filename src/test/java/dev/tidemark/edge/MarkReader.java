@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
+import dev.tidemark.support.Waiting;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -42,7 +43,7 @@ final class MarkReader implements AutoCloseable {
 
     MarkReader(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(120_000);
+        socket.setSoTimeout(Waiting.DEADLINE_MS);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -13,13 +14,11 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -101,9 +100,7 @@ class MemoryBudgetIT {
                 stalled.stallMs = 1;
                 assertThrows(MarkReader.Refused.class, () -> stalled.get(tail, "application/json"));
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .until(() -> server.memory().getOrDefault("responses", 0L) > 25 << 20);
+            Waiting.await().until(() -> server.memory().getOrDefault("responses", 0L) > 25 << 20);
             assertEquals(
                     numbers(0, 64),
                     patiently(client -> client.get(tail, "application/json")).call());
@@ -161,9 +158,7 @@ class MemoryBudgetIT {
                                         + body.length() + "\r\n\r\n" + body)
                                 .getBytes(StandardCharsets.UTF_8));
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(25))
-                    .until(() -> server.memory().getOrDefault("waiting_takes", 0L) == 1_024L * takes);
+            Waiting.await().until(() -> server.memory().getOrDefault("waiting_takes", 0L) == 1_024L * takes);
             assertEquals(1, group.show().getInteger("acknowledged"));
             long ids = liveObjects("dev.tidemark.event.id.Position");
             assertTrue(ids < 100_000, ids + " ids are alive");

@@ -1,7 +1,7 @@
 package dev.tidemark.edge;
 
+import static dev.tidemark.support.Waiting.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,6 +18,7 @@ import dev.tidemark.server.Server;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.SelfSigned;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -26,7 +27,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The blocks of {@code docs/proxies.md} in a real nginx, and a careless block, before two nodes with tokens. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ProxiesIT {
     private static final String PAGE = "http://page.example";
     private static final List<Server> NODES = new ArrayList<>();
@@ -59,8 +59,7 @@ class ProxiesIT {
                 .create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
         NODES.add(node("first"));
         NODES.add(node("second"));
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> ask(1, "GET /metrics", basic(token)).text().contains("\ntidemark_cluster_shards 1"));
+        await().until(() -> ask(1, "GET /metrics", basic(token)).text().contains("\ntidemark_cluster_shards 1"));
     }
 
     @AfterAll

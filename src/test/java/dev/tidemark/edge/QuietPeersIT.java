@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
@@ -63,7 +64,7 @@ class QuietPeersIT {
                 assertTrue(socket.heartbeats() >= seconds / (FULL ? 16 : 2), socket::toString);
                 assertTrue(FULL || mute.ended(), "nginx cuts what is silent");
                 assertEquals(201, api.append("s", List.of(Crowd.payload(0))).status());
-                crowd.await("the event", 10, List.of(socket), member -> member.last() == 0);
+                crowd.await("the event", List.of(socket), member -> member.last() == 0);
                 assertEquals(1, events.awaitEvents(1).size());
             }
             server.assertCleanLog();
@@ -116,8 +117,8 @@ class QuietPeersIT {
             assertEquals(201, api.put("s", "{}").status());
             Crowd.Member alive = direct.join("s", "", Crowd.Pace.FAST);
             Crowd.Member gone = behind.join("s", "", Crowd.Pace.FAST);
-            direct.await("hello", 10, List.of(alive), Crowd.Member::greeted);
-            behind.await("hello", 10, List.of(gone), Crowd.Member::greeted);
+            direct.await("hello", List.of(alive), Crowd.Member::greeted);
+            behind.await("hello", List.of(gone), Crowd.Member::greeted);
             long number = 0;
             assertEquals(2, subscribers(api));
             // It answers pings, and so it stays.
@@ -130,7 +131,7 @@ class QuietPeersIT {
             proxy.swallows = true;
             long goneNs = System.nanoTime();
             while (subscribers(api) == 2) {
-                assertTrue(System.nanoTime() - goneNs < GONE_SECONDS_MAX * 1_000_000_000L, "still served");
+                Speed.expectSince("noticing that the peer is gone", goneNs, GONE_SECONDS_MAX * 1_000.0);
                 assertEquals(
                         201, api.append("s", List.of(Crowd.payload(number++))).status());
                 Waiting.ms(100);
@@ -139,7 +140,7 @@ class QuietPeersIT {
                     "with a ping every %d s: gone and closed after %.1f s%n",
                     PING_SECONDS, (System.nanoTime() - goneNs) / 1e9);
             long last = number - 1;
-            direct.await("all events", 10, List.of(alive), member -> member.last() == last);
+            direct.await("all events", List.of(alive), member -> member.last() == last);
             assertEquals(number, alive.events(), alive::toString);
             assertEquals(0, alive.wrong(), alive::toString);
             server.assertCleanLog();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -13,7 +14,6 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,6 @@ import java.util.concurrent.Executors;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 
 /** A server, or the nodes of a cluster, with 256 MiB of heap each. Streams keep only their newest event outside the archive. */
 final class SmallHeap implements AutoCloseable {
@@ -69,8 +68,7 @@ final class SmallHeap implements AutoCloseable {
             nodes.add(ServerProcess.startJvm(dir.resolve("node-" + i), settings, List.of("-Xmx256m")));
         }
 
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        Waiting.await()
                 .until(() -> count == 1
                         || nodes.stream()
                                 .map(node -> node.api().get("/metrics").text())
@@ -151,7 +149,7 @@ final class SmallHeap implements AutoCloseable {
     /** Checks that all processes live, and that they give back all memory but the state of groups. */
     void assertRecovers() {
         nodes.forEach(node -> assertTrue(node.process().isAlive(), () -> String.join("\n", node.log())));
-        Awaitility.await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> {
+        Waiting.await().untilAsserted(() -> {
             Map<String, Long> used = memory();
             used.keySet().removeAll(Set.of("pending", "consumers"));
             assertEquals(Map.of(), used);

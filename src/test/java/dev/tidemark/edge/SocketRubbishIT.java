@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.http.RawWebSocket;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -158,7 +159,7 @@ class SocketRubbishIT {
 
     @Test
     void randomBytesBehindTheUpgradeHurtNobody() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int round = 0; round < 200; round++) {
             byte[] bytes = new byte[1 + random.nextInt(300)];

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.ByteScan;
+import dev.tidemark.support.Seed;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -61,7 +62,7 @@ class FieldsTest {
 
     @Test
     void textAndFieldsTurnIntoEachOtherWithoutLoss() {
-        long seed = new Random().nextLong();
+        long seed = Seed.value();
         for (int round = 0; round < 20_000; round++) {
             Random random = Seeds.random(seed + round);
             String message = "seed " + (seed + round);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -44,7 +45,7 @@ class RequestIdsTest {
 
     @Test
     void idsInAnyOrderComeBackAsTheyWere() {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         for (int round = 0; round < 300; round++) {
             List<Position> positions = new ArrayList<>();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.time.TimeText;
+import dev.tidemark.support.Seed;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -192,7 +193,7 @@ class TimeTextTest {
 
     @Test
     void agreesWithTheJdkOnRandomInstants() {
-        long seed = Long.getLong("seed", 20_260_104L);
+        long seed = Seed.or(20_260_104L);
         Random random = new Random(seed);
         for (int round = 0; round < 20_000; round++) {
             long ms = random.nextLong(TimeText.FIRST_MS, TimeText.LAST_MS + 1);

@@ -13,6 +13,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.FakeLiveLog.Image;
 import dev.tidemark.livelog.LiveLogException.Kind;
+import dev.tidemark.support.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -191,7 +192,7 @@ class FoldCycleTest {
     @Tag("F4")
     @Tag("F5")
     void afterAKillAtAnyStepEveryEventIsThereOnceAndWHasNotGoneBack() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         int appended = 0;
         Position watermark = Position.ZERO;

@@ -32,6 +32,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -150,7 +151,7 @@ class FoldWorkersTest {
                 Throwable cause = late.transform(ended -> Future.succeededFuture(ended.cause()))
                         .toCompletionStage()
                         .toCompletableFuture()
-                        .get(60, TimeUnit.SECONDS);
+                        .get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
                 assertEquals(
                         Problem.Kind.NOT_FOUND,
                         assertInstanceOf(Problem.class, cause).kind());
@@ -297,6 +298,6 @@ class FoldWorkersTest {
     }
 
     private static void await(Future<?> future) throws Exception {
-        Object unused = future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+        Object unused = future.toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.fold;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -22,8 +23,8 @@ public interface Simulation {
 
     /** Runs that many seeds; any other number with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
     static void assertNoSeedFails(int usually, LongFunction<? extends Simulation> simulations) {
-        long first = Long.getLong("tidemark.seed", 1);
-        int seeds = Integer.getInteger("tidemark.seeds", Long.getLong("tidemark.seed") == null ? usually : 1);
+        long first = Seed.value();
+        int seeds = Seed.count(usually);
         List<String> failures = new ArrayList<>();
         for (long seed = first; seed < first + seeds && failures.size() < FAILURES_MAX; seed++) {
             Simulation simulation = simulations.apply(seed);

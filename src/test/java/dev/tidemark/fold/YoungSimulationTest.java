@@ -2,6 +2,7 @@ package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -10,8 +11,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code -Dtidemark.seed} repeats a seed; {@code -Dtidemark.seeds} runs so many from there. */
 class YoungSimulationTest {
-    private static final long FIRST = Long.getLong("tidemark.seed", 0);
-    private static final int SEEDS = Integer.getInteger("tidemark.seeds", FIRST == 0 ? 100 : 1);
+    private static final long FIRST = Seed.or(0);
+    private static final int SEEDS = Seed.count(100);
 
     private static YoungSimulation run(long seed, YoungSimulation.Mutant mutant, boolean inCluster) {
         YoungSimulation simulation = new YoungSimulation(seed, mutant, inCluster);

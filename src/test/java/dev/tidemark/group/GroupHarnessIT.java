@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.cluster.ClusterRedis;
@@ -26,7 +28,6 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -50,7 +51,7 @@ class GroupHarnessIT {
     private static final String STREAM = "orders";
     private static final String GROUP = Api.stream(STREAM) + "/groups/billing";
 
-    private final long seed = Long.getLong("tidemark.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -237,8 +238,7 @@ class GroupHarnessIT {
     }
 
     private static void await(String what, GroupWork notes, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .atMost(Duration.ofMinutes(3))
+        Waiting.await(what)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20))
                 .pollInSameThread()

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -17,7 +18,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,8 +67,7 @@ class GroupRestartsIT {
             api.append("s", List.of("4", "5"));
             api.fold("s");
             // A read that the pruning overtakes has a gap, which isn't a payload.
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(90))
+            Waiting.await()
                     .ignoreException(IllegalStateException.class)
                     .until(() -> api.payloads("/v1/streams/s/events").equals(List.of("4", "5")));
             GroupAt dead = new GroupAt(api, "s", "dead");
@@ -168,8 +167,7 @@ class GroupRestartsIT {
                     group.put("{}");
                     group.settle("ack", taken);
                 }
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(60))
+                Waiting.await()
                         .during(Duration.ofMillis(500))
                         .untilAsserted(() -> assertEquals(
                                 List.of(

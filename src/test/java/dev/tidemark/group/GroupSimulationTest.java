@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -14,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /** {@code -Dtidemark.seed} repeats a seed, and prints the trace of a failure; {@code -Dtidemark.seeds} runs so many from there. */
 class GroupSimulationTest {
 
-    private static final long FIRST = Long.getLong("tidemark.seed", 0);
-    private static final int SEEDS = Integer.getInteger("tidemark.seeds", FIRST == 0 ? 300 : 1);
+    private static final long FIRST = Seed.or(0);
+    private static final int SEEDS = Seed.count(300);
     private static final int STEPS = 250;
 
     private static GroupSimulation run(long seed, GroupMutant mutant) {

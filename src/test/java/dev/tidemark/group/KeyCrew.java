@@ -12,7 +12,6 @@ import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +24,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 
 /** Eight workers of the group "g" of the stream "flights", over HTTP, WebSocket and the Redis port. One delivery in twenty fails. */
 final class KeyCrew implements AutoCloseable {
@@ -175,8 +173,6 @@ final class KeyCrew implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(90))
-                .until(() -> threads.stream().noneMatch(Thread::isAlive));
+        Waiting.await().until(() -> threads.stream().noneMatch(Thread::isAlive));
     }
 }

@@ -8,25 +8,24 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Groups with {@code order_key} on real servers. {@code tidemark.events} sets the number of flights, up to 20,000. */
-@Timeout(600)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class OrderKeyIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 5_000);
 
@@ -151,7 +150,7 @@ class OrderKeyIT {
                         .put("{'order_key':'@.origin','max_deliveries':'none','max_pending':5000,'ack_wait':'"
                                 + KeyCrew.ACK_WAIT_MS + "ms'}"));
         try (KeyCrew crew = new KeyCrew(at::get)) {
-            var soon = Awaitility.await().atMost(Duration.ofMinutes(4));
+            var soon = Waiting.await();
             soon.until(() -> crew.handled() > EVENTS / 3);
             ServerProcess next = kill.call();
             at.set(addresses.get(next));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ApiDocument;
 import dev.tidemark.support.client.ApiSchemas;
@@ -24,7 +25,7 @@ class ApiDocumentIT {
     /** More of them: {@code -Dtidemark.requests=20000}. */
     private static final int REQUESTS = Integer.getInteger("tidemark.requests", 300);
 
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

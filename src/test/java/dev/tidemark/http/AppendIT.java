@@ -12,6 +12,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.support.Speed;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -314,7 +314,7 @@ class AppendIT {
             assertEquals(408, raw.answer().status());
             assertTrue(raw.isClosedByServer());
         }
-        assertTrue(System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(5));
+        Speed.expectSince("the refusal", begun, 5_000);
         assertTrue(edge.ingest.requests.isEmpty());
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.support.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPInputStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -155,9 +155,8 @@ class CompressionIT {
         try (RawClient raw = edge.raw()) {
             raw.send(EdgeFixture.head("GET " + EVENTS, NDJSON, GZIP));
             AtomicInteger before = new AtomicInteger(-1);
-            Awaitility.await()
+            Waiting.await()
                     .pollInterval(Duration.ofMillis(300))
-                    .atMost(Duration.ofSeconds(60))
                     .until(() -> before.getAndSet(edge.reads.pages.get()) == before.get() && before.get() > 0);
             assertEquals(events + 1, inflated(raw.answer()).lines().count());
             assertTrue(before.get() < edge.reads.pages.get() / 2, before + " of " + edge.reads.pages + " pages");

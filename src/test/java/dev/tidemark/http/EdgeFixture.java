@@ -16,6 +16,7 @@ import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -143,7 +144,7 @@ final class EdgeFixture implements AutoCloseable {
 
     static <T> T await(Future<T> future) {
         try {
-            return future.toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+            return future.toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -200,7 +201,8 @@ final class EdgeFixture implements AutoCloseable {
     }
 
     FakeReads.FakeSubscription subscription() throws InterruptedException {
-        FakeReads.@Nullable FakeSubscription subscription = reads.subscriptions.poll(10, TimeUnit.SECONDS);
+        FakeReads.@Nullable FakeSubscription subscription =
+                reads.subscriptions.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         if (subscription == null) {
             throw new AssertionError("nobody subscribed");
         }

@@ -14,6 +14,8 @@ import dev.tidemark.http.FakeReads.FakeSubscription;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.View;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.net.http.WebSocket;
@@ -27,7 +29,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -275,8 +276,8 @@ class FollowIT {
         try (RawWebSocket socket = follow("")) {
             FakeSubscription subscription = greet(socket);
             socket.send("{\"type\":\"pause\"}").send(" {\"type\" : \"resume\", \"x\":[1]}");
-            assertEquals("pause", subscription.calls.poll(5, TimeUnit.SECONDS));
-            assertEquals("resume", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("pause", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
+            assertEquals("resume", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 
@@ -327,7 +328,7 @@ class FollowIT {
                     .frame(true, RawWebSocket.PING, "hi".getBytes(StandardCharsets.UTF_8))
                     .frame(false, RawWebSocket.CONTINUATION, new byte[0])
                     .frame(true, RawWebSocket.CONTINUATION, "\"pause\"}".getBytes(StandardCharsets.UTF_8));
-            assertEquals("pause", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("pause", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             RawWebSocket.Frame pong = socket.next();
             assertEquals(RawWebSocket.PONG, pong.opcode());
             assertEquals("hi", pong.text());
@@ -365,7 +366,7 @@ class FollowIT {
             FakeSubscription subscription = greet(socket);
             var unused = sends.to(socket);
             int code = socket.closeCode();
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             return code;
         } catch (java.io.IOException e) {
             return -1;
@@ -392,12 +393,12 @@ class FollowIT {
             socket.frame(true, RawWebSocket.CLOSE, new byte[] {3, (byte) 0xe8});
             assertEquals(1000, socket.closeCode());
             assertTrue(socket.raw.isClosedByServer());
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
         RawWebSocket socket = follow("");
         FakeSubscription subscription = greet(socket);
         socket.close();
-        assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+        assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
     }
 
     // ---- slow and silent
@@ -413,7 +414,7 @@ class FollowIT {
             for (int i = 0; i < written; i++) {
                 assertEquals("event", socket.message().getString("type"));
             }
-            assertEquals("drained", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("drained", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 
@@ -428,22 +429,23 @@ class FollowIT {
             }
             written.complete(count);
         });
-        return written.get(10, TimeUnit.SECONDS);
+        return written.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     @Test
     void silenceIsFilledWithHeartbeats() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("1");
+        long begun = System.nanoTime();
         try (RawWebSocket socket = follow("?heartbeat=1")) {
             FakeSubscription subscription = greet(socket);
-            long begun = System.nanoTime();
             JsonObject heartbeat = socket.message();
             long afterMs = (System.nanoTime() - begun) / 1_000_000;
             assertEquals(List.of("type", "cursor", "seam", "live"), List.copyOf(heartbeat.fieldNames()));
             assertEquals("heartbeat", heartbeat.getString("type"));
             assertEquals(stream.end().toString(), heartbeat.getString("cursor"));
             assertEquals("ok", heartbeat.getString("live"));
-            assertTrue(afterMs > 700 && afterMs < 2_000, "after " + afterMs + " ms");
+            assertTrue(afterMs > 700, "after " + afterMs + " ms");
+            Speed.expect("the heartbeat", afterMs, 2_000);
             assertTrue(subscription.calls.isEmpty());
         }
     }
@@ -457,9 +459,9 @@ class FollowIT {
             FakeSubscription subscription = quick.subscription();
             long begun = System.nanoTime();
             while (dead.raw.in.read() >= 0) {
-                assertTrue(System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(5));
+                Speed.expectSince("the close", begun, 5_000);
             }
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             dead.close();
             RawWebSocket alive = new RawWebSocket(quick.port, "/v1/streams/s/subscribe").open();
             FakeSubscription kept = quick.subscription();
@@ -495,7 +497,7 @@ class FollowIT {
             assertTrue(written > 10 && read > 500_000, written + " written, " + read + " bytes read");
             assertFalse(subscription.calls.contains("close"));
             // Now it takes nothing for longer than a ping and its answer may take.
-            Thread.sleep(3 * (EdgeFixture.SHORT.pingMs() + EdgeFixture.SHORT.pongMs()));
+            Waiting.ms(3 * (EdgeFixture.SHORT.pingMs() + EdgeFixture.SHORT.pongMs()));
             assertFalse(subscription.calls.contains("close"));
             slow.close();
         }
@@ -513,7 +515,7 @@ class FollowIT {
             long begun = System.nanoTime();
             JsonObject message = socket.message();
             while (message.getString("type").equals("event")) {
-                Thread.sleep(400);
+                Waiting.ms(400);
                 message = socket.message();
             }
             assertTrue(System.nanoTime() - begun > TimeUnit.MILLISECONDS.toNanos(1_200));
@@ -530,11 +532,9 @@ class FollowIT {
             FakeSubscription subscription = greet(socket);
             fill(subscription, stream);
             assertTrue(edge.edge.followFigures().events() > 1);
-            Awaitility.await().until(() -> edge.edge.followFigures().waitingBytes() > 60_000);
+            Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() > 60_000);
             subscription.play(s -> s.closed(new Problem(Kind.OVERLOADED, "too slow"), stream.end()));
-            Awaitility.await()
-                    .atMost(5, TimeUnit.SECONDS)
-                    .until(() -> edge.edge.followFigures().waitingBytes() == 0);
+            Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() == 0);
         }
     }
 
@@ -565,9 +565,9 @@ class FollowIT {
         assertTrue(socket.raw.isClosedByServer());
         String rest = new String(events.in.readAllBytes(), StandardCharsets.UTF_8);
         assertTrue(rest.contains("event: error") && rest.contains("id: " + stream.end()), rest);
-        stopper.join(5_000);
+        stopper.join(Waiting.DEADLINE_MS);
         assertFalse(stopper.isAlive());
-        assertTrue(System.nanoTime() - begun < TimeUnit.SECONDS.toNanos(5));
+        Speed.expectSince("the close", begun, 5_000);
         deaf.close();
     }
 
@@ -609,7 +609,7 @@ class FollowIT {
             client.close();
         }
         deaf.close();
-        stopper.join(5_000);
+        stopper.join(Waiting.DEADLINE_MS);
         assertFalse(stopper.isAlive());
     }
 
@@ -691,7 +691,7 @@ class FollowIT {
                         assertEquals(taken, frame.compressed());
                     }
                     socket.send("{\"type\":\"pause\"}");
-                    assertEquals("pause", subscription.calls.poll(5, TimeUnit.SECONDS));
+                    assertEquals("pause", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
                     if (taken) {
                         byte[] bomb = RawWebSocket.deflated("x".repeat(1 << 20).getBytes(StandardCharsets.UTF_8));
                         assertTrue(bomb.length < 10_000);
@@ -733,15 +733,17 @@ class FollowIT {
                                 return CompletableFuture.completedFuture(null);
                             }
                         })
-                .get(10, TimeUnit.SECONDS);
+                .get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         FakeSubscription subscription = edge.subscription();
         subscription.hello();
         subscription.play(s -> s.events(stream.last(1)));
-        assertTrue(messages.poll(10, TimeUnit.SECONDS).contains("hello"));
-        assertEquals("é".repeat(150_000), new JsonObject(messages.poll(10, TimeUnit.SECONDS)).getString("data"));
+        assertTrue(messages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS).contains("hello"));
+        assertEquals(
+                "é".repeat(150_000),
+                new JsonObject(messages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS)).getString("data"));
         subscription.play(s -> s.closed(new Problem(Kind.NOT_FOUND, "deleted"), stream.end()));
-        assertTrue(messages.poll(10, TimeUnit.SECONDS).contains("error"));
-        assertEquals("closed 4504", messages.poll(10, TimeUnit.SECONDS));
+        assertTrue(messages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS).contains("error"));
+        assertEquals("closed 4504", messages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         socket.abort();
     }
 
@@ -760,7 +762,7 @@ class FollowIT {
             subscription.hello();
             subscription.play(s -> s.events(stream.last(1)));
             subscription.play(s -> s.caughtUp(stream.end()));
-            Thread.sleep(1_800);
+            Waiting.ms(1_800);
             subscription.play(s -> s.closed(new Problem(Kind.UNAVAILABLE, "later"), stream.end()));
             var answer = raw.answer();
             assertEquals(200, answer.status());
@@ -794,7 +796,7 @@ class FollowIT {
             assertEquals("Q", subscription.request.after());
             subscription.hello();
             raw.socket.close();
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.support.SelfSigned;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetServerOptions;
@@ -26,7 +27,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -82,7 +82,7 @@ class ForwardingIT {
                         .handler(first -> asked.add(socket.handler(more -> {}))));
         edge.shards.moveTo(EdgeFixture.await(node.listen(0, "127.0.0.1")).actualPort());
         client.send(request);
-        NetSocket socket = asked.poll(5, TimeUnit.SECONDS);
+        NetSocket socket = asked.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         assertNotNull(socket);
         edge.shards.moveTo(edge.owner.port());
         return socket;
@@ -91,7 +91,7 @@ class ForwardingIT {
     private RawClient heldAppend() throws Exception {
         edge.shards.moveTo(1);
         RawClient client = edge.raw().send(APPEND);
-        assertTrue(edge.shards.refusals.tryAcquire(5, TimeUnit.SECONDS));
+        assertTrue(edge.shards.refusals.tryAcquire(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         return client;
     }
 
@@ -157,7 +157,7 @@ class ForwardingIT {
                 edge.port, SUBSCRIBE, "Origin: " + PAGE, "Sec-WebSocket-Extensions: permessage-deflate")) {
             socket.send("{\"type\":\"pause\"}").open().inflates();
             var subscription = edge.subscription();
-            assertEquals("pause", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("pause", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             subscription.hello();
             assertEquals("hello", socket.message().getString("type"));
             subscription.play(
@@ -203,7 +203,7 @@ class ForwardingIT {
                 subscription.hello();
                 client.answer(false);
             }
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 
@@ -213,7 +213,7 @@ class ForwardingIT {
                 .with(Collections.nCopies(3_000, "1".repeat(20_000)).toArray(String[]::new));
         try (RawClient client = edge.raw().send(READ)) {
             AtomicInteger seen = new AtomicInteger();
-            Awaitility.await("the owner has begun, and stands still")
+            Waiting.await("the owner has begun, and stands still")
                     .pollInterval(Duration.ofMillis(300))
                     .until(edge.reads.pages::get, pages -> seen.getAndSet(pages) == pages && pages > 0);
             assertTrue(edge.reads.pages.get() < 150, edge.reads.pages + " pages");
@@ -246,9 +246,7 @@ class ForwardingIT {
         edge.shards.url = "https://127.0.0.1:"
                 + EdgeFixture.await(node.listen(0, "127.0.0.1")).actualPort();
         // The first handshake of a JVM may take longer than a node waits.
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> edge.raw(APPEND).text().contains("isn't accepted"));
+        Waiting.await().until(() -> edge.raw(APPEND).text().contains("isn't accepted"));
         assertUnavailable("no", edge.raw(APPEND));
         assertTrue(asked.isEmpty());
         assertEquals(0, edge.shards.refusals.availablePermits());
@@ -314,7 +312,7 @@ class ForwardingIT {
         try (RawClient client = edge.raw()) {
             playOwner(client, RawWebSocket.handshake(edge.port, SUBSCRIBE)).write(MISDIRECTED);
             assertEquals(101, client.answer().status());
-            assertTrue(closed.tryAcquire(5, TimeUnit.SECONDS));
+            assertTrue(closed.tryAcquire(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
 
@@ -329,7 +327,7 @@ class ForwardingIT {
                 edge.raw().send(EdgeFixture.head("POST " + EVENTS, "Content-Length: 1", "Expect: 100-continue"))) {
             assertEquals(100, client.answer().status());
             edge.shards.here = false;
-            Thread.sleep(1_400);
+            Waiting.ms(1_400);
             assertEquals(201, client.send("1").answer().status());
         }
     }
@@ -357,6 +355,6 @@ class ForwardingIT {
             edge.shards.moveTo(edge.owner.port());
             assertEquals(201, client.answer().status());
         }
-        stopped.get(5, TimeUnit.SECONDS);
+        stopped.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 }

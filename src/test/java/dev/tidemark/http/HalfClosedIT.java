@@ -3,6 +3,7 @@ package dev.tidemark.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -59,7 +60,7 @@ class HalfClosedIT {
         edge.reads.stream("s").with(payloads);
         try (RawClient client = sends(EdgeFixture.head("GET /v1/streams/s/events", NDJSON))) {
             assertEquals(100_000, client.in.readNBytes(100_000).length);
-            Thread.sleep(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs());
+            Waiting.ms(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs());
             byte[] rest = client.in.readAllBytes();
             assertTrue(rest.length > 17_900_000, "got " + rest.length);
             String end = new String(rest, rest.length - 100, 100, StandardCharsets.US_ASCII);
@@ -94,10 +95,10 @@ class HalfClosedIT {
             subscription.play(s -> s.caughtUp(subscription.of().end()));
             assertTrue(client.answer().text().contains("event: caught_up"));
             assertEquals(-1, client.in.read());
-            assertEquals("close", subscription.calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
         try (RawClient client = sends(RawWebSocket.handshake(edge.port, "/v1/streams/s/subscribe"))) {
-            assertEquals("close", edge.subscription().calls.poll(5, TimeUnit.SECONDS));
+            assertEquals("close", edge.subscription().calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             assertTrue(client.isClosedByServer() || client.in.readAllBytes().length > 0);
         }
     }

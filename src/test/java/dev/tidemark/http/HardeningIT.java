@@ -9,6 +9,9 @@ import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.json.JsonObject;
@@ -28,7 +31,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,9 +58,7 @@ class HardeningIT {
     }
 
     private void awaitNothingHeld() {
-        Awaitility.await()
-                .atMost(5, TimeUnit.SECONDS)
-                .until(() -> edge.edge.bodies().held() == 0);
+        Waiting.await().until(() -> edge.edge.bodies().held() == 0);
     }
 
     @Test
@@ -79,7 +79,7 @@ class HardeningIT {
             for (RawClient client : clients) {
                 client.close();
             }
-            Awaitility.await().until(() -> patient.edge.bodies().held() == 0);
+            Waiting.await().until(() -> patient.edge.bodies().held() == 0);
         }
     }
 
@@ -125,7 +125,7 @@ class HardeningIT {
                 RawClient innocent = edge.raw()) {
             innocent.send(EdgeFixture.head("GET /health/live")).answer();
             first.send(post(1) + "1");
-            Awaitility.await().until(() -> edge.ingest.requests.size() == 1);
+            Waiting.await().until(() -> edge.ingest.requests.size() == 1);
             List<String> targets = List.of("tail?n=3", "tail?n=100", "events");
             for (int i = 0; i < greedy.size(); i++) {
                 greedy.get(i).send(EdgeFixture.head("GET /v1/streams/s/" + targets.get(i % targets.size())));
@@ -143,7 +143,7 @@ class HardeningIT {
 
     private static void await(CountDownLatch latch) {
         try {
-            assertTrue(latch.await(1, TimeUnit.SECONDS));
+            assertTrue(latch.await(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
@@ -176,13 +176,14 @@ class HardeningIT {
                         HttpResponse.BodyHandlers.ofString()));
             }
             for (int i = 1; i <= 4; i++) {
-                Promise<AppendResult> next = underWay.poll(10, TimeUnit.SECONDS);
+                Promise<AppendResult> next = underWay.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
                 assertNotNull(next, "number " + i);
                 assertEquals(i, patient.ingest.requests.size());
                 next.complete(FakeIngest.stored(patient.reads.stream("s").with("1"), 1, false, "live", true));
             }
             for (CompletableFuture<HttpResponse<String>> answer : answers) {
-                assertEquals(201, answer.get(10, TimeUnit.SECONDS).statusCode());
+                assertEquals(
+                        201, answer.get(Waiting.DEADLINE_S, TimeUnit.SECONDS).statusCode());
             }
         }
     }
@@ -191,8 +192,9 @@ class HardeningIT {
     void aBodyThatStandsStillEndsSoonHoweverMuchCame() throws Exception {
         try (RawClient client = edge.raw()) {
             client.send(post(250_000)).send(new byte[249_999]);
-            client.socket.setSoTimeout(3_000);
+            long sentNs = System.nanoTime();
             assertEquals(408, client.answer().status());
+            Speed.expectSince("the refusal", sentNs, 3_000);
         }
         awaitNothingHeld();
     }
@@ -215,14 +217,14 @@ class HardeningIT {
     void whatClientsLeaveBehindIsGivenBack() throws Exception {
         try (RawClient client = edge.raw()) {
             client.send(post(200_000)).send(new byte[100_000]);
-            Awaitility.await().until(() -> edge.edge.bodies().held() == 100_000);
+            Waiting.await().until(() -> edge.edge.bodies().held() == 100_000);
         }
         awaitNothingHeld();
         Promise<AppendResult> pending = Promise.promise();
         edge.ingest.answer = r -> pending.future();
         try (RawClient client = edge.raw()) {
             client.send(post(1_000)).send(new byte[1_000]);
-            Awaitility.await().until(() -> edge.ingest.requests.size() == 1);
+            Waiting.await().until(() -> edge.ingest.requests.size() == 1);
             assertEquals(1_000, edge.edge.bodies().held());
         }
         pending.complete(FakeIngest.stored(edge.reads.stream("s").with("1"), 1, false, "live", true));
@@ -289,7 +291,7 @@ class HardeningIT {
             for (int i = 0; i < CONNECTIONS_MAX; i++) {
                 clients.add(edge.raw().send(post(1) + "1"));
             }
-            Awaitility.await().until(() -> pending.size() == CONNECTIONS_MAX);
+            Waiting.await().until(() -> pending.size() == CONNECTIONS_MAX);
             try (RawClient tooMany = edge.raw()) {
                 tooMany.send(EdgeFixture.head("GET /health/live"));
                 assertTrue(tooMany.isClosedByServer());
@@ -306,7 +308,7 @@ class HardeningIT {
                 client.close();
             }
         }
-        Awaitility.await().until(() -> {
+        Waiting.await().until(() -> {
             try {
                 return edge.get("/health/live").status() == 200;
             } catch (IOException e) {
@@ -338,7 +340,7 @@ class HardeningIT {
         for (String target : List.of("/v1/streams/s/events", "/v1/streams/s/tail?n=2000")) {
             clients.add(edge.raw().send(EdgeFixture.head("GET " + target, "Accept: application/x-ndjson")));
         }
-        Thread.sleep(OutputWatch.stallMs(EdgeFixture.SHORT.pongMs()) + 1_000);
+        Waiting.interruptibly(OutputWatch.stallMs(EdgeFixture.SHORT.pongMs()) + 1_000);
         for (RawClient client : clients) {
             try (client) {
                 int got = client.in.readAllBytes().length;
@@ -411,7 +413,7 @@ class HardeningIT {
     @Test
     void rubbishOnTheWireHurtsNobody() throws Exception {
         edge.reads.stream("s").with("1");
-        long seed = Long.getLong("tidemark.seed", System.nanoTime());
+        long seed = Seed.value();
         Random random = new Random(seed);
         String good =
                 EdgeFixture.head("POST /v1/streams/s/events?ack=live", "Content-Length: 7", "Expect: 100-continue")
@@ -426,7 +428,6 @@ class HardeningIT {
             try (RawClient client = edge.raw()) {
                 client.send(bytes);
                 client.socket.shutdownOutput();
-                client.socket.setSoTimeout(5_000);
                 String all = new String(client.in.readAllBytes(), java.nio.charset.StandardCharsets.ISO_8859_1);
                 assertFalse(all.contains("HTTP/1.1 500") || all.contains("Exception"), "seed " + seed + "\n" + all);
             } catch (SocketException e) {
@@ -449,7 +450,7 @@ class HardeningIT {
             try (RawClient client = edge.raw()) {
                 client.send(request).send(new byte[request.equals(old) ? 0 : 300_000]);
                 assertTrue(client.in.readNBytes(100_000).length == 100_000);
-                Thread.sleep(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs() + 500);
+                Waiting.interruptibly(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs() + 500);
                 int got = 100_000 + client.in.readAllBytes().length;
                 assertTrue(got > 60_000_000, "got " + got);
             }

@@ -16,6 +16,7 @@ import dev.tidemark.remote.RunsOnce;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -103,7 +104,7 @@ class LinkTest {
         }
 
         void awaitCall() throws InterruptedException {
-            assertTrue(waiting.tryAcquire(20, TimeUnit.SECONDS));
+            assertTrue(waiting.tryAcquire(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
 
         @Override
@@ -245,7 +246,7 @@ class LinkTest {
         Future<String> call = first.calls.onlyAt("first");
         second.awaitCall();
         await(vertx.undeploy(second.edge.deploymentID()));
-        assertTrue(first.places.refusals.tryAcquire(20, TimeUnit.SECONDS));
+        assertTrue(first.places.refusals.tryAcquire(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         first.take();
         assertEquals("first", await(call));
     }
@@ -308,7 +309,7 @@ class LinkTest {
         second.take(first);
         await(vertx.undeploy(second.edge.deploymentID()));
         Future<String> call = first.calls.once();
-        assertTrue(first.places.refusals.tryAcquire(20, TimeUnit.SECONDS));
+        assertTrue(first.places.refusals.tryAcquire(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         first.take();
         assertEquals("first", await(call));
         assertEquals(

@@ -6,6 +6,7 @@ import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupCaller;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The tree of streams and the list of all groups. */
 @Smoke
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ListsIT {
     private static ServerProcess server;
     private static String admin;

@@ -13,6 +13,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -151,7 +151,7 @@ class ReadIT {
         for (String accept : List.of("Accept: application/json", NDJSON)) {
             try (RawClient raw = edge.raw()) {
                 raw.send("GET /v1/streams/s/tail?n=200 HTTP/1.1\r\nHost: localhost\r\n" + accept + "\r\n\r\n");
-                Thread.sleep(200);
+                Waiting.ms(200);
                 String text = raw.answer().text();
                 assertEquals(200, text.split("\"data\"", -1).length - 1);
                 assertTrue(text.length() > 200 * 60_000);
@@ -326,13 +326,13 @@ class ReadIT {
         RawClient raw = edge.raw();
         raw.send("GET /v1/streams/s/events HTTP/1.1\r\nHost: localhost\r\n" + NDJSON + "\r\n\r\n");
         assertTrue(raw.in.readNBytes(100_000).length == 100_000);
-        Thread.sleep(500);
+        Waiting.ms(500);
         int whileSlow = edge.reads.pages.get();
         assertTrue(whileSlow < 60, "a slow client is waited for, pages " + whileSlow);
         raw.close();
-        Thread.sleep(300);
+        Waiting.ms(300);
         int afterwards = edge.reads.pages.get();
-        Thread.sleep(300);
+        Waiting.ms(300);
         assertEquals(afterwards, edge.reads.pages.get());
         assertTrue(afterwards < 100, "pages " + afterwards);
     }
@@ -532,7 +532,7 @@ class ReadIT {
             shortLived.reads.stream("s").withNumbers(1, 1);
             raw.send("GET /v1/streams/s/tail HTTP/1.1\r\nHost: localhost\r\n\r\n");
             assertEquals(200, raw.answer().status());
-            Awaitility.await().untilAsserted(() -> assertTrue(raw.isClosedByServer()));
+            Waiting.await().untilAsserted(() -> assertTrue(raw.isClosedByServer()));
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
 import java.lang.reflect.Proxy;
@@ -37,7 +38,7 @@ final class ScriptedGroups {
 
     /** Waits for the next call, which must be one of that method. */
     Call next(String method) throws InterruptedException {
-        Call call = calls.poll(30, TimeUnit.SECONDS);
+        Call call = calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         assertNotNull(call, "no call of " + method);
         assertEquals(method, call.method());
         return call;

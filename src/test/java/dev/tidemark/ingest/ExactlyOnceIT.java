@@ -1,13 +1,15 @@
 package dev.tidemark.ingest;
 
+import static dev.tidemark.support.Waiting.await;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ProducerClient;
 import dev.tidemark.support.proxy.LossyProxy;
@@ -16,7 +18,6 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("R28")
 @Tag("T13")
 class ExactlyOnceIT {
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final String STREAM = "orders";
     private static final int PRODUCERS = 4;
     private static final int EVENTS = 50_000;
@@ -88,13 +89,13 @@ class ExactlyOnceIT {
         for (int kill = 1; kill <= KILLS; kill++) {
             long from = (long) EVENTS * kill / (KILLS + 1);
             while (acknowledged.get() < from && ends.stream().noneMatch(CompletableFuture::isDone)) {
-                Thread.sleep(1);
+                Waiting.interruptibly(1);
             }
             server.kill();
             server = server(proxy);
         }
         for (CompletableFuture<Void> end : ends) {
-            end.get(120, TimeUnit.SECONDS);
+            end.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         }
         assertStoredOnce(server.api());
         int retries = clients.stream().mapToInt(ProducerClient::retries).sum();
@@ -120,7 +121,7 @@ class ExactlyOnceIT {
             server.kill();
             server = server(proxy);
         }
-        Command done = command.get(120, TimeUnit.SECONDS);
+        Command done = command.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         Files.delete(file);
         assertEquals(0, done.exit(), done.err());
         assertEquals(lines, server.api().payloads(Api.stream(STREAM) + "/events"));
@@ -143,7 +144,7 @@ class ExactlyOnceIT {
                 int from = lines.size();
                 IntStream.range(from, from + 100).mapToObj(Integer::toString).forEach(lines::add);
                 Files.write(log, lines.subList(from, from + 100), CREATE, APPEND);
-                Thread.sleep(5);
+                Waiting.interruptibly(5);
             }
             if (kill < 3) {
                 awaitStored(api, before + 1_000);
@@ -183,7 +184,7 @@ class ExactlyOnceIT {
     }
 
     private static void awaitStored(Api api, int count) {
-        await().atMost(Duration.ofSeconds(60)).until(() -> {
+        await().until(() -> {
             Api.Answer tail = api.get(Api.stream(STREAM) + "/tail?n=1");
             JsonArray newest = tail.status() == 200 ? tail.json().getJsonArray("events") : new JsonArray();
             return !newest.isEmpty() && newest.getJsonObject(0).getInteger("data") >= count - 1;
@@ -199,7 +200,7 @@ class ExactlyOnceIT {
                     return;
                 }
             }
-            Thread.sleep(5);
+            Waiting.interruptibly(5);
         }
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -228,7 +229,7 @@ class ProducersIT {
     void repetitionsAreKnownAfterAKillOfRedis() {
         repetitionsAreKnownAfter(() -> {
             server().killRedis();
-            long giveUp = System.nanoTime() + 20_000_000_000L;
+            long giveUp = Waiting.deadlineNs();
             while (server().api().append("other", List.of("1")).status() != 201) {
                 assertTrue(System.nanoTime() < giveUp, "Redis doesn't come back");
             }

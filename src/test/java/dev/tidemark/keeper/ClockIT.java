@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
@@ -12,12 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,7 +57,7 @@ class ClockIT {
         Path next = dir.resolve("clock.next");
         Files.writeString(next, text);
         Files.move(next, clock, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Awaitility.await("the clock is set").atMost(Duration.ofSeconds(10)).until(() -> timesSet() > before);
+        Waiting.await("the clock is set").until(() -> timesSet() > before);
     }
 
     private long timesSet() {
@@ -78,7 +77,7 @@ class ClockIT {
 
     /** Sealed and folded without being asked, whatever the clock says. */
     private void assertFoldedByItself(String stream) {
-        Awaitility.await(stream + " is folded").atMost(Duration.ofSeconds(30)).until(() -> {
+        Waiting.await(stream + " is folded").until(() -> {
             JsonObject seam = server.api().seam(stream);
             return seam.getString("tail").equals(seam.getString("watermark"));
         });

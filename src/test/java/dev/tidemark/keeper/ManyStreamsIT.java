@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Trees;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -25,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,9 +103,8 @@ class ManyStreamsIT {
     }
 
     private static void awaitFolded(Api api, int streams) {
-        Awaitility.await("everything is folded")
+        Waiting.await("everything is folded")
                 .pollInterval(Duration.ofMillis(500))
-                .atMost(Duration.ofMinutes(3))
                 .until(() -> !api.watermark(name(streams - 1)).isEmpty()
                         && IntStream.range(0, streams).allMatch(i -> i % 50 != 0 || isFolded(api.seam(name(i)))));
     }
@@ -154,9 +154,8 @@ class ManyStreamsIT {
             report("appended", start);
             awaitFolded(api, STREAMS);
             report("folded", start);
-            Awaitility.await("idle: small, files and mappings closed")
+            Waiting.await("idle: small, files and mappings closed")
                     .pollInterval(Duration.ofSeconds(1))
-                    .atMost(Duration.ofSeconds(40))
                     .until(() ->
                             residentBytes(server.pid()) - emptyBytes <= IDLE_BYTES_MAX && mappings(server.pid()) == 0);
             report("idle", start);
@@ -174,7 +173,7 @@ class ManyStreamsIT {
             long start = System.nanoTime();
             try (ServerProcess server = ServerProcess.start(data, ENVIRONMENT)) {
                 long readyMs = report(killed ? "ready after a kill" : "ready after a stop", start);
-                assertTrue(readyMs <= READY_MS_MAX, readyMs + " ms until ready");
+                Speed.expect("the start", readyMs, READY_MS_MAX);
                 firstTails(server.api());
                 if (killed) {
                     assertEquals(ServerProcess.TERMINATED, server.terminate());
@@ -194,7 +193,7 @@ class ManyStreamsIT {
      * kill, with a Redis that syncs every second: the data directory knows what was acknowledged last, and nothing of it is missing.
      */
     private static void firstTails(Api api) throws InterruptedException {
-        Thread.sleep(1_000);
+        Waiting.ms(1_000);
         check(append(api, 0, 1), 201);
         assertTail(api, 1);
         List<Long> tookMs = new ArrayList<>();
@@ -205,7 +204,7 @@ class ManyStreamsIT {
         }
         System.out.println("first tails took " + tookMs + " ms");
         List<Long> sorted = tookMs.stream().sorted().toList();
-        assertTrue(sorted.get(sorted.size() / 2) <= TAIL_MS_MAX, () -> "first tails took " + tookMs + " ms");
+        Speed.expect("the median first tail", sorted.get(sorted.size() / 2), TAIL_MS_MAX);
     }
 
     private static void assertTail(Api api, int stream) {

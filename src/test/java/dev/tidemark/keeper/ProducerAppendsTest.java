@@ -20,6 +20,7 @@ import dev.tidemark.keeper.append.ProducerHistory;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.stream.Appends;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -279,7 +280,7 @@ class ProducerAppendsTest {
 
     @Test
     void throughDroppedConnectionsAndKillsEveryRequestIsStoredOnceAndInOrder() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         long seq = 0;
         Future<Appends.Appended> open = append("p", 0, 1);

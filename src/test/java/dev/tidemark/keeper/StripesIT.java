@@ -1,6 +1,6 @@
 package dev.tidemark.keeper;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +12,6 @@ import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -79,16 +78,14 @@ class StripesIT {
                     .count();
             assertEquals(4, used);
         }
-        await().atMost(Duration.ofSeconds(10))
-                .untilAsserted(() -> assertEquals(
-                        lines.size(),
-                        api().events("/v1/streams/four/events?view=sealed").size()));
+        await().untilAsserted(() -> assertEquals(
+                lines.size(),
+                api().events("/v1/streams/four/events?view=sealed").size()));
         checkTails(lines.size(), true);
         assertEquals(200, api().fold("four").status());
         JsonObject seam = api().seam("four");
         assertEquals(lines.size(), seam.getInteger("archived_events"));
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertTrue(api().seam("four").getInteger("live_events") <= 3_100));
+        await().untilAsserted(() -> assertTrue(api().seam("four").getInteger("live_events") <= 3_100));
         checkTails(lines.size(), true);
         SERVER.killAndRestart();
         checkTails(lines.size(), false);

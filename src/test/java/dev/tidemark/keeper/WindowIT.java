@@ -1,6 +1,6 @@
 package dev.tidemark.keeper;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Sample;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -31,7 +33,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -101,7 +102,7 @@ class WindowIT {
                 // Each client has a connection of its own, and so may get another stripe.
                 assertEquals(201, server.api().append("s", List.of(payload)).status());
                 long answeredMs = System.currentTimeMillis();
-                Awaitility.await()
+                Waiting.await()
                         .pollInterval(Duration.ofMillis(3))
                         .until(() -> System.currentTimeMillis() > answeredMs + 2);
             }
@@ -185,9 +186,8 @@ class WindowIT {
                 .collect(Collectors.toSet());
     }
 
-    private static void awaitFinal(String stream, int count, long windowMs) {
-        await().atMost(Duration.ofMillis(windowMs + 20_000))
-                .untilAsserted(() -> assertEquals(count, sealed(stream).size()));
+    private static void awaitFinal(String stream, int count) {
+        await().untilAsserted(() -> assertEquals(count, sealed(stream).size()));
     }
 
     @Test
@@ -217,7 +217,7 @@ class WindowIT {
             Api.assertRising(Api.ids(tailed));
             assertEquals(sentIds(quakes), quakeIds(tailed));
 
-            awaitFinal("sorted", quakes.size(), windowMs);
+            awaitFinal("sorted", quakes.size());
             List<JsonObject> events = sealed("sorted");
             Api.assertRising(Api.ids(events));
             assertEquals(sentIds(quakes), quakeIds(events));
@@ -227,7 +227,7 @@ class WindowIT {
             assertTrue(events.stream().noneMatch(event -> event.getBoolean("late", false)));
             assertTrue(events.stream().noneMatch(event -> event.getBoolean("provisional", false)));
             assertEquals(Api.ids(events), Api.ids(inOrder.awaitEvents(quakes.size())));
-            await().atMost(Duration.ofSeconds(5)).untilAsserted(() -> {
+            await().untilAsserted(() -> {
                 List<JsonObject> said = live.messages("sealed");
                 String through = said.get(said.size() - 1).getString("through");
                 assertTrue(through.compareTo(events.get(events.size() - 1).getString("id")) >= 0);
@@ -254,7 +254,7 @@ class WindowIT {
         assertEquals(201, api().put("short", "{\"acceptance_window\":\"1s\"}").status());
         List<JsonObject> quakes = quakes();
         sendByFourWriters("short", quakes);
-        awaitFinal("short", quakes.size(), 1_000);
+        awaitFinal("short", quakes.size());
         List<JsonObject> events = sealed("short");
         Api.assertRising(Api.ids(events));
         assertEquals(sentIds(quakes), quakeIds(events));
@@ -282,7 +282,7 @@ class WindowIT {
     @Test
     @Tag("R36")
     void implausibleTimesAreRefusedWithWhatIsAcceptedOrStoredWithoutEffectOnOthers() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         assertEquals(201, api().put("times", "{\"acceptance_window\":\"2s\"}").status());
         int stored = 0;
@@ -318,11 +318,9 @@ class WindowIT {
         }
         assertTrue(stored > 300 && stored < 900, "stored " + stored);
         int all = stored;
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertEquals(all, sealed("times").size()));
+        await().untilAsserted(() -> assertEquals(all, sealed("times").size()));
         assertEquals(200, api().fold("times").status());
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertEquals(all, api().seam("times").getInteger("archived_events")));
+        await().untilAsserted(() -> assertEquals(all, api().seam("times").getInteger("archived_events")));
         Api.assertRising(Api.ids(sealed("times")));
     }
 
@@ -425,9 +423,7 @@ class WindowIT {
             }
         }
         SERVER.killAndRestart();
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(
-                        () -> assertEquals(sent.size(), sealed("changing").size()));
+        await().untilAsserted(() -> assertEquals(sent.size(), sealed("changing").size()));
         List<JsonObject> events = sealed("changing");
         Api.assertRising(Api.ids(events));
         assertEquals(
@@ -439,7 +435,7 @@ class WindowIT {
 
     @Test
     void aFollowerThatIsCutInTheMiddleOfProvisionalEventsResumesWithoutGapOrRepeat() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         assertEquals(201, api().put("cuts", "{\"acceptance_window\":\"800ms\"}").status());
         CompletableFuture<Set<String>> writer = CompletableFuture.supplyAsync(() -> {
@@ -458,7 +454,7 @@ class WindowIT {
             try (Follower follower = Follower.of(SERVER.url(), "cuts", "after=" + cursor)) {
                 int wanted = 1 + random.nextInt(40);
                 List<JsonObject> events = new ArrayList<>();
-                await().atMost(Duration.ofSeconds(20)).until(() -> {
+                await().until(() -> {
                     events.clear();
                     events.addAll(follower.events());
                     return events.size() >= wanted

@@ -16,10 +16,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.StripeAppender.Displaced;
 import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -31,9 +34,10 @@ import org.junit.jupiter.api.Test;
 /** What every live log does, the real one and the fake: each has a subclass. */
 public abstract class LiveLogContract {
     private static final long MS = 1_764_440_000_000L;
+    /** Tests share a Redis, so each takes the next generation. */
+    private static final Random GENERATIONS = new Random(Seed.value());
 
-    final StreamId stream =
-            new StreamId(new StreamName("contract"), Generation.random(new java.util.SplittableRandom()));
+    final StreamId stream = new StreamId(new StreamName("contract"), Generation.random(GENERATIONS));
     final StripeId stripe = new StripeId(stream, 0);
 
     protected abstract LiveLogReader reader();
@@ -64,7 +68,7 @@ public abstract class LiveLogContract {
     @CanIgnoreReturnValue
     public static <T> T await(Future<T> future) {
         try {
-            return future.toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+            return future.toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
@@ -78,7 +82,7 @@ public abstract class LiveLogContract {
     public static LiveLogException.Kind kindOf(Future<?> future) {
         CompletableFuture<?> stage = future.toCompletionStage().toCompletableFuture();
         try {
-            Object result = stage.get(20, TimeUnit.SECONDS);
+            Object result = stage.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
             throw new AssertionError("should have been refused, but gave " + result);
         } catch (ExecutionException e) {
             return e.getCause() instanceof LiveLogException refused

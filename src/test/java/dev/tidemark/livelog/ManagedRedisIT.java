@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,8 +105,7 @@ final class ManagedRedisIT {
                     .contains("No subject alternative"));
             assertTrue(failure("rediss+cluster://localhost" + trusting).contains("can't connect"));
 
-            Awaitility.await()
-                    .until(() -> redis.ask("CLUSTER", "INFO").toString().contains("cluster_state:ok"));
+            Waiting.await().until(() -> redis.ask("CLUSTER", "INFO").toString().contains("cluster_state:ok"));
             assertEquals(List.of(), warnings("rediss+cluster://localhost" + showing));
             assertEquals(List.of(), warnings("rediss+cluster://127.0.0.1" + showing + "&tls_name=localhost"));
         }

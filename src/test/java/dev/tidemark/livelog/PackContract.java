@@ -20,6 +20,7 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.StripeAppender.Displaced;
 import dev.tidemark.livelog.StripeAppender.Quarantined;
 import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ public abstract class PackContract extends LiveLogContract {
 
     @Test
     void rangesFromAndToEveryPlaceGiveWhatAListOfEventsGives() {
-        long seed = Long.getLong("tidemark.seed", 1);
+        long seed = Seed.value();
         Random random = Seeds.random(seed);
         // The ordinal at each position; 0 for a foreign entry.
         TreeMap<Position, Long> model = new TreeMap<>();

@@ -28,12 +28,12 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.StripeAppender.Witness;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -343,13 +343,13 @@ final class RedisAnswersIT {
             assertNotNull(await(strict.log().open(false)));
             StripeAppender its = strict.appender();
             Future<Void> open = strict.onLoop(() -> its.append(stripe, List.of(event(1))));
-            Awaitility.await().until(() -> passedNs.addAndGet(1_000_000_000) > 0 && open.isComplete());
+            Waiting.await().until(() -> passedNs.addAndGet(1_000_000_000) > 0 && open.isComplete());
             assertEquals(Kind.UNKNOWN, kindOf(open));
             assertEquals(Kind.NOT_NOW, kindOf(strict.onLoop(() -> its.append(stripe, List.of(event(2))))));
             assertEquals(longs(1, 1), ordinals(all()));
             try (RedisProcess replica =
                     RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
-                Awaitility.await().until(() -> strict.log().replicas().trouble().isEmpty());
+                Waiting.await().until(() -> strict.log().replicas().trouble().isEmpty());
                 await(strict.onLoop(() -> its.append(stripe, List.of(event(2)))));
                 assertEquals(List.of("2"), replica.ask("XLEN", key));
             }
@@ -368,7 +368,7 @@ final class RedisAnswersIT {
             }
         });
         busy.start();
-        Thread.sleep(300);
+        Waiting.ms(300);
         assertEquals(Kind.NOT_NOW, kindOf(append(events(1, 3))));
         redis.ask("SCRIPT", "KILL");
         busy.join();

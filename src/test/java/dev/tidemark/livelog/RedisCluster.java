@@ -1,6 +1,7 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.archive.Trees;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 
 /** A Redis Cluster of a test's own: three primaries, each with a replica that takes its place a second after its death. */
 public final class RedisCluster implements AutoCloseable {
@@ -52,7 +52,7 @@ public final class RedisCluster implements AutoCloseable {
         for (int i = 0; i < PRIMARIES; i++) {
             String primary = nodes.get(i).ask("CLUSTER", "MYID").get(0);
             RedisProcess replica = nodes.get(PRIMARIES + i);
-            Awaitility.await("a replica knows its primary")
+            Waiting.await("a replica knows its primary")
                     .until(() -> replica.ask("CLUSTER", "REPLICATE", primary), List.of("OK")::equals);
         }
         for (RedisProcess node : nodes) {
@@ -87,7 +87,7 @@ public final class RedisCluster implements AutoCloseable {
     }
 
     private static void awaitInfo(RedisProcess node, String command, String section, String line) {
-        Awaitility.await(line).until(() -> node.ask(command, section).toString().contains(line));
+        Waiting.await(line).until(() -> node.ask(command, section).toString().contains(line));
     }
 
     public String url() {

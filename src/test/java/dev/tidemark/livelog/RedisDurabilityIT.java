@@ -5,7 +5,7 @@ import static dev.tidemark.livelog.LiveLogContract.await;
 import static dev.tidemark.livelog.LiveLogContract.event;
 import static dev.tidemark.livelog.LiveLogContract.events;
 import static dev.tidemark.livelog.LiveLogContract.kindOf;
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -42,7 +43,7 @@ final class RedisDurabilityIT {
     @Test
     @Tag("R06")
     void aKillTakesNoAcknowledgedBatchAndLeavesNoHalfOne() throws IOException {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         int port = TestJvms.freePort();
         long acknowledged = 0;

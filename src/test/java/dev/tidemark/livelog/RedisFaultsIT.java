@@ -7,7 +7,7 @@ import static dev.tidemark.livelog.LiveLogContract.events;
 import static dev.tidemark.livelog.LiveLogContract.kindOf;
 import static dev.tidemark.livelog.LiveLogContract.longs;
 import static dev.tidemark.livelog.LiveLogContract.ordinals;
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,6 +20,8 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -134,7 +136,8 @@ final class RedisFaultsIT {
         }
         open.forEach(future -> assertEquals(Kind.UNKNOWN, kindOf(future)));
         long ms = (System.nanoTime() - started) / 1_000_000;
-        assertTrue(ms >= COMMAND_TIMEOUT_MS && ms < COMMAND_TIMEOUT_MS + 2_000, ms + " ms");
+        assertTrue(ms >= COMMAND_TIMEOUT_MS, ms + " ms");
+        Speed.expect("giving up", ms, COMMAND_TIMEOUT_MS + 2_000);
         await().until(() -> closed.get() == 1);
         assertEquals(Kind.NOT_SENT, kindOf(append(appender, 9, 9)));
     }
@@ -173,7 +176,7 @@ final class RedisFaultsIT {
         long started = System.nanoTime();
         ending.close();
         long ms = (System.nanoTime() - started) / 1_000_000;
-        assertTrue(ms < 15_000, ms + " ms");
+        Speed.expect("the end", ms, 15_000);
     }
 
     @Test
@@ -186,7 +189,7 @@ final class RedisFaultsIT {
                         .withInFlight(100, 1))) {
             StripeAppender appender = idle.appender(lost::incrementAndGet);
             await(idle.onLoop(() -> appender.create(stripe)));
-            Thread.sleep(5_000);
+            Waiting.ms(5_000);
             assertEquals(0, lost.get());
             await(idle.onLoop(() -> appender.append(stripe, events(1, 3))));
         }
@@ -200,9 +203,9 @@ final class RedisFaultsIT {
         for (int i = 1; i <= 100; i++) {
             open.add(append(appender, i, i));
         }
-        Thread.sleep(COMMAND_TIMEOUT_MS / 2 + 100);
+        Waiting.ms(COMMAND_TIMEOUT_MS / 2 + 100);
         await(Future.all(open));
-        Thread.sleep(COMMAND_TIMEOUT_MS * 2L);
+        Waiting.ms(COMMAND_TIMEOUT_MS * 2L);
         await(append(appender, 101, 101));
         assertEquals(0, closed.get());
     }
@@ -213,7 +216,7 @@ final class RedisFaultsIT {
         long started = System.nanoTime();
         assertEquals(Kind.NOT_SENT, kindOf(real.onLoop(() -> real.log().connect(() -> {}))));
         assertEquals(Kind.NOT_SENT, kindOf(real.log().state(stripe)));
-        assertTrue(System.nanoTime() - started < 6_000_000_000L);
+        Speed.expectSince("two failures", started, 6_000);
         proxy.swallowAnswers(false);
         proxy.cut();
         await().until(() -> real.log()
@@ -235,7 +238,7 @@ final class RedisFaultsIT {
             long started = System.nanoTime();
             assertTrue(kindOf(real.log().range(stripe, Position.ZERO, Position.MAX, 10))
                     .retryable());
-            assertTrue(System.nanoTime() - started < 3_000_000_000L);
+            Speed.expectSince("a failure", started, 3_000);
         }
         proxy.refuse(false);
         await().until(() -> real.log()

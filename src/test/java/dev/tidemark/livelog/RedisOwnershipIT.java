@@ -14,10 +14,9 @@ import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLink;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
-import java.time.Duration;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -76,9 +75,7 @@ final class RedisOwnershipIT {
             String message = refusal(settings, new PrefixOwner("test0001", "/data/of/the/copy", 0));
             assertTrue(message.contains("/data/of/the/first") && message.contains("/data/of/the/copy"), message);
             open(settings, new PrefixOwner("test0001", "/data/of/the/copy", 0), true);
-            Awaitility.await("the first is refused, though the copy has stopped")
-                    .atMost(Duration.ofSeconds(20))
-                    .until(() -> isRefused(first));
+            Waiting.await("the first is refused, though the copy has stopped").until(() -> isRefused(first));
             assertTrue(first.log().isTaken());
             first.close();
             open(settings, new PrefixOwner("test0001", "/data/moved", 0), false);
@@ -118,9 +115,7 @@ final class RedisOwnershipIT {
             await(chosen.log().open(true));
             assertFalse(chosen.log().isTaken());
             redis.close();
-            Awaitility.await("the next owner may be at work")
-                    .atMost(Duration.ofSeconds(20))
-                    .until(chosen.log()::isTaken);
+            Waiting.await("the next owner may be at work").until(chosen.log()::isTaken);
         }
     }
 

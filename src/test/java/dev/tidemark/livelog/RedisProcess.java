@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -143,7 +144,7 @@ public final class RedisProcess implements AutoCloseable {
 
     private static void pause() {
         try {
-            Thread.sleep(10);
+            Waiting.interruptibly(10);
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

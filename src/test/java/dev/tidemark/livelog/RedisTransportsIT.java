@@ -14,6 +14,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
@@ -82,7 +83,7 @@ final class RedisTransportsIT {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("out").toFile())
                 .start();
-        if (!made.waitFor(30, TimeUnit.SECONDS) || made.exitValue() != 0) {
+        if (!made.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS) || made.exitValue() != 0) {
             throw Program.OPENSSL.missing("makes no certificate");
         }
         int port = TestJvms.freePort();

@@ -3,6 +3,7 @@ package dev.tidemark.manual;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The chat page of the guide for a model's answer, in Chromium. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class AnswerGuideIT {
     static final String OWN_CLIENT = "## Without the AI SDK";
 

@@ -1,15 +1,15 @@
 package dev.tidemark.manual;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.build.Program;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the README, the tutorial and the guides print what the pages show. {@link Walkthrough} has the rules for pages. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class GuidesIT {
     /** Reloads the feed after its first message, and from then on logs the feed's text at each change. */
     private static final String RELOAD_ONCE = """
@@ -119,7 +119,7 @@ class GuidesIT {
     }
 
     private void awaitFeed(String text) {
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             List<String> texts = browser.logged("log").stream()
                     .map(call -> call.getString(0))
                     .toList();

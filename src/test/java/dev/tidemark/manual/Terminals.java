@@ -1,6 +1,6 @@
 package dev.tidemark.manual;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -71,7 +70,7 @@ final class Terminals implements AutoCloseable {
         String line = "source ./.commands < /dev/null > .output 2>&1; touch .done\n";
         shell.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
         shell.getOutputStream().flush();
-        await(commands).atMost(Duration.ofMinutes(2)).until(() -> Files.deleteIfExists(folder.resolve(".done")));
+        await(commands).until(() -> Files.deleteIfExists(folder.resolve(".done")));
         return Files.readString(folder.resolve(".output"));
     }
 

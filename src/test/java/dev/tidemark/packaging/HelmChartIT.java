@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.S3Server;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.Yaml;
 
 /** The chart as Helm renders it, and its pods as processes. {@code .ci/kubernetes} gives the manifests to a real API server. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class HelmChartIT {
     private static final String CHART = "packaging/helm";
     private static final String VALUES = "src/test/resources/helm/";

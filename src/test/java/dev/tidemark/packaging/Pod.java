@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
@@ -19,11 +21,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 
 /**
  * A pod of the chart as a plain process: what a kubelet would do with its specification. In place of namespaces, each mount is a folder, and
@@ -46,8 +46,7 @@ final class Pod implements AutoCloseable {
         this.name = name;
         this.spec = spec;
         this.sources = sources;
-        Random random = new Random();
-        address = "127.84." + random.nextInt(250) + "." + (1 + random.nextInt(250));
+        address = TestJvms.freeAddress();
         container = spec.getJsonArray("containers").getJsonObject(0);
         for (JsonObject mount : objects(container, "volumeMounts")) {
             mounts.put(mount.getString("mountPath"), volume(mount.getString("name"), claims));
@@ -178,10 +177,7 @@ final class Pod implements AutoCloseable {
 
     void awaitReady() {
         for (String probe : List.of("startupProbe", "readinessProbe", "livenessProbe")) {
-            Awaitility.await(probe)
-                    .atMost(Duration.ofSeconds(120))
-                    .pollInterval(Duration.ofMillis(300))
-                    .until(() -> passes(probe));
+            Waiting.await(probe).pollInterval(Duration.ofMillis(300)).until(() -> passes(probe));
         }
     }
 
@@ -196,7 +192,7 @@ final class Pod implements AutoCloseable {
         assertEquals(0, new ProcessBuilder(words(hook)).start().waitFor());
         assertTrue(passes("livenessProbe"));
         assertEquals(ServerProcess.TERMINATED, process.terminate());
-        assertTrue(System.nanoTime() - beganNs < spec.getLong("terminationGracePeriodSeconds") * 1_000_000_000);
+        Speed.expectSince("the stop", beganNs, spec.getLong("terminationGracePeriodSeconds") * 1_000.0);
         assertEquals(List.of(), process.troublesBesidesOutage());
     }
 

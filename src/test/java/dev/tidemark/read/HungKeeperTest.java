@@ -36,6 +36,8 @@ import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StripeSnapshot;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -51,7 +53,6 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,7 +108,7 @@ class HungKeeperTest {
                 vertx, clock, 4, liveLog, reservation, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         CallerContext callers = CallerContext.of(vertx);
         directory = new StreamDirectory(
-                new Catalog(new Store(), null, StreamSettings.DEFAULT, clock, new Random(), callers),
+                new Catalog(new Store(), null, StreamSettings.DEFAULT, clock, new Random(Seed.value()), callers),
                 keepers,
                 live -> Future.succeededFuture(),
                 NoSources.NONE,
@@ -169,10 +170,7 @@ class HungKeeperTest {
     }
 
     private static <T> T done(Future<T> future) {
-        Awaitility.await()
-                .pollInterval(Duration.ofMillis(2))
-                .atMost(Duration.ofSeconds(20))
-                .until(future::isComplete);
+        Waiting.await().pollInterval(Duration.ofMillis(2)).until(future::isComplete);
         if (future.failed()) {
             throw new AssertionError(future.cause());
         }
@@ -202,11 +200,11 @@ class HungKeeperTest {
                         return of.id();
                     }
                     hanging.countDown();
-                    assertTrue(release.await(60, TimeUnit.SECONDS));
+                    assertTrue(release.await(Waiting.DEADLINE_S, TimeUnit.SECONDS));
                     return StripeSnapshot.COLD;
                 });
         keepers.newest(trap, stripe, 1, Position.MAX).onComplete(answer -> {});
-        Awaitility.await().until(() -> hanging.getCount() == 0);
+        Waiting.await().until(() -> hanging.getCount() == 0);
     }
 
     private static List<String> names(List<Slice> slices) {
@@ -277,7 +275,7 @@ class HungKeeperTest {
         }
         assertFalse(append(2, "\"held\"").isComplete());
         release.countDown();
-        Awaitility.await().untilAsserted(() -> {
+        Waiting.await().untilAsserted(() -> {
             TailAnswer again = onLoop(() -> reads.tail(stream.name(), 4, View.LIVE, Long.MAX_VALUE));
             assertTrue(again.complete());
             assertTrue(names(again.events()).contains("\"held\""));
@@ -293,7 +291,7 @@ class HungKeeperTest {
         StreamName more = new StreamName("more");
         for (int i = 0; i < 2; i++) {
             Future<LiveStream> refused = directory.findOrCreate(more);
-            Awaitility.await().until(refused::isComplete);
+            Waiting.await().until(refused::isComplete);
             Problem problem = assertInstanceOf(Problem.class, refused.cause());
             assertEquals(Problem.Kind.LIMIT_REACHED, problem.kind());
             assertEquals("limits.streams", problem.fields().get("limit"));
@@ -329,7 +327,7 @@ class HungKeeperTest {
         hang(one, 0);
         TailAnswer tail = onLoop(() -> reads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
         assertEquals(1_000, names(tail.events()).size());
-        Awaitility.await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
+        Waiting.await().untilAsserted(() -> {
             TailAnswer later = onLoop(() -> reads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
             assertEquals(1_000, names(later.events()).size());
             assertFalse(later.complete());

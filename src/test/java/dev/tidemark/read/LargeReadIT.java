@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.http.RawClient;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
@@ -97,7 +98,7 @@ class LargeReadIT {
             Api.Answer answer = api.get(Api.stream("s") + "/events?" + range);
             assertEquals(200, answer.status(), answer.text());
             assertEquals(0, answer.json().getJsonArray("events").size());
-            assertTrue(System.nanoTime() - startNs < 2_000_000_000L, "none is said at once");
+            Speed.expectSince("an empty read", startNs, 2_000);
         }
     }
 
@@ -124,7 +125,7 @@ class LargeReadIT {
                 Crowd crowd = new Crowd(server.url())) {
             assertEquals(1 << 20, client.in.readNBytes(1 << 20).length);
             Crowd.Member member = crowd.join("s", "after=earliest", Crowd.Pace.SLOW);
-            crowd.await("the slow one has something", 30, List.of(member), slow -> slow.events() > 0);
+            crowd.await("the slow one has something", List.of(member), slow -> slow.events() > 0);
             assertTrue(member.events() < 10, member::toString);
         }
         Waiting.ms(1_000);
@@ -150,7 +151,6 @@ class LargeReadIT {
 
     private static void readSlowly(ServerProcess server) throws Exception {
         try (RawClient client = ask(server)) {
-            client.socket.setSoTimeout(60_000);
             while (!client.line().isEmpty()) {
                 // The head.
             }
@@ -177,7 +177,7 @@ class LargeReadIT {
             Crowd.Member member = crowd.join("s", "after=earliest", Crowd.Pace.SLOW);
             Waiting.ms(2_000);
             member.pace(Crowd.Pace.FAST);
-            crowd.await("everything", 120, List.of(member), one -> one.events() == EVENTS);
+            crowd.await("everything", List.of(member), one -> one.events() == EVENTS);
             assertEquals(0, member.wrong(), member::toString);
         }
     }
@@ -191,7 +191,7 @@ class LargeReadIT {
             long firstMs = (System.nanoTime() - startNs) / 1_000_000;
             assertEquals(200, first.status(), first.text());
             assertEquals(10, first.json().getJsonArray("events").size());
-            assertTrue(firstMs < 5_000, "the first read took " + firstMs + " ms");
+            Speed.expect("the first read", firstMs, 5_000);
             readSlowlyToTheEnd(server);
         }
     }
@@ -199,7 +199,7 @@ class LargeReadIT {
     private static void readSlowlyToTheEnd(ServerProcess server) {
         try (Crowd crowd = new Crowd(server.url())) {
             Crowd.Member member = crowd.join("s", "after=earliest", Crowd.Pace.FAST);
-            crowd.await("everything", 120, List.of(member), one -> one.events() == EVENTS);
+            crowd.await("everything", List.of(member), one -> one.events() == EVENTS);
             assertEquals(0, member.wrong(), member::toString);
         }
     }

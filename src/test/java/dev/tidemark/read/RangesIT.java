@@ -1,14 +1,14 @@
 package dev.tidemark.read;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,7 +50,7 @@ class RangesIT {
                         .status());
         assertEquals(201, api().append("border", numbered(0, ALL)).status());
         assertEquals(200, api().fold("border").status());
-        await().atMost(Duration.ofSeconds(20)).until(() -> api().seam("border").getInteger("live_events") == LIVE);
+        await().until(() -> api().seam("border").getInteger("live_events") == LIVE);
     }
 
     // ---- last N
@@ -184,7 +184,7 @@ class RangesIT {
     void aMillisecondWindowHasItsFirstAndNotItsLast() throws InterruptedException {
         for (int i = 0; i < 30; i++) {
             assertEquals(201, api().append("clock", List.of("1", "2", "3")).status());
-            Thread.sleep(2);
+            Waiting.ms(2);
         }
         for (int round = 0; round < 2; round++) {
             List<JsonObject> all = api().events("/v1/streams/clock/events");
@@ -333,7 +333,7 @@ class RangesIT {
                 200,
                 api().put("border", "{\"live_max_age\":\"1s\",\"chunk_duration\":\"100ms\"}")
                         .status());
-        await().atMost(Duration.ofSeconds(20)).until(() -> api().seam("border").getInteger("live_events") == 0);
+        await().until(() -> api().seam("border").getInteger("live_events") == 0);
         assertTails("border", ALL);
         SERVER.stopAndRestart();
         assertTails("border", ALL);

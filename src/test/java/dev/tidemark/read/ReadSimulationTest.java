@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.support.Seed;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -33,10 +34,10 @@ class ReadSimulationTest {
 
     private static void runAll(int level) {
         int answers = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seed.range(SEEDS).toArray()) {
             answers += run(level, seed, World::source);
         }
-        System.out.println("fault level " + level + ", seeds 0 to " + (SEEDS - 1) + ": " + answers + " answers");
+        System.out.println("fault level " + level + ", " + SEEDS + " seeds: " + answers + " answers");
         assertTrue(answers > SEEDS);
     }
 
@@ -88,10 +89,10 @@ class ReadSimulationTest {
 
     @Test
     void aReadWithAFilterEqualsTheWholeReadWithTheFilterApplied() {
-        long answers = LongStream.range(0, SEEDS)
+        long answers = Seed.range(SEEDS)
                 .map(seed -> search(seed, SimulatedSearches.Mutant.NONE))
                 .sum();
-        System.out.println("with filters, seeds 0 to " + (SEEDS - 1) + ": " + answers + " answers");
+        System.out.println("with filters, " + SEEDS + " seeds: " + answers + " answers");
         assertTrue(answers > SEEDS);
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.FollowConnection;
@@ -23,7 +24,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,7 +90,7 @@ class RelayIT {
             // The two nodes give shards back, with subscribers on them.
             Ledger ledger = new Ledger();
             owner.restart(ledger);
-            Awaitility.await().atMost(Duration.ofSeconds(90)).pollInSameThread().until(() -> {
+            Waiting.await().pollInSameThread().until(() -> {
                 append(others.get(1));
                 return owner.shards() == LocalCluster.SHARDS / 3;
             });
@@ -99,8 +99,7 @@ class RelayIT {
 
             crowds.forEach(Crowd::close);
             eventStreams.forEach(FollowConnection::close);
-            Awaitility.await("the relays end")
-                    .atMost(Duration.ofSeconds(60))
+            Waiting.await("the relays end")
                     .until(() ->
                             others.stream().allMatch(api -> figure(api, "relays") + figure(api, "relay_bytes") == 0));
             cluster.checkLogs(ledger);
@@ -168,22 +167,17 @@ class RelayIT {
                             "Producer-Seq",
                             "" + appended / BATCH)
                     .POST(HttpRequest.BodyPublishers.ofString(lines));
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(60))
-                    .pollDelay(Duration.ZERO)
-                    .pollInSameThread()
-                    .untilAsserted(() -> {
-                        Api.Answer answer = node.send(request);
-                        assertEquals(2, answer.status() / 100, answer.text());
-                    });
+            Waiting.await().pollDelay(Duration.ZERO).pollInSameThread().untilAsserted(() -> {
+                Api.Answer answer = node.send(request);
+                assertEquals(2, answer.status() / 100, answer.text());
+            });
         }
         appended += BATCH;
     }
 
     private void awaitAll() throws InterruptedException {
         for (Crowd crowd : crowds) {
-            crowd.await(
-                    "the last event", 60, crowd.members(), member -> member.gone() || member.last() == appended - 1);
+            crowd.await("the last event", crowd.members(), member -> member.gone() || member.last() == appended - 1);
             for (Crowd.Member member : crowd.members()) {
                 assertTrue(!member.gone() && member.wrong() == 0 && member.events() == appended, member::toString);
             }

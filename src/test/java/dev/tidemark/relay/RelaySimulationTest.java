@@ -13,6 +13,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.relay.RelaySimulation.Kind;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -44,10 +45,10 @@ class RelaySimulationTest {
     @EnumSource
     void everySubscriberGetsEachEventOnceOrAGapAndEveryCursorIsExact(Kind kind) {
         Map<String, Integer> said = new TreeMap<>();
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seed.range(SEEDS).toArray()) {
             run(kind, seed, upstream -> upstream).forEach((what, times) -> said.merge(what, times, Integer::sum));
         }
-        System.out.println(kind + ", seeds 0 to " + (SEEDS - 1) + ": " + said);
+        System.out.println(kind + ", " + SEEDS + " seeds: " + said);
         assertTrue(
                 said.keySet().containsAll(List.of("events", "caughtUp", "fellBehind", "gap", "closed")),
                 said::toString);

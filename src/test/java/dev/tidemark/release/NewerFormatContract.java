@@ -9,6 +9,7 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.FormatMark;
@@ -16,12 +17,10 @@ import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A build refuses each place that is marked with a newer format, and changes nothing there. */
 abstract class NewerFormatContract {
     private static final int NEWER = StoredFormat.newest() + 1;
-    static final ConditionFactory SOON = Awaitility.await().atMost(Duration.ofMinutes(1));
+    static final ConditionFactory SOON = Waiting.await();
     /** One stream of each shard. */
     static final List<String> STREAMS = List.of("a", "b");
 

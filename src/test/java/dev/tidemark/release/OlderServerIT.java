@@ -264,8 +264,7 @@ class OlderServerIT extends NewerFormatContract {
                     second.terminate();
                     try (ServerProcess fourth = nodeWithAuto("fourth", redis)) {
                         SOON.until(() -> serves(third, 1) && serves(fourth, 1));
-                        SOON.atMost(Duration.ofMinutes(2))
-                                .until(() -> logs(third, PIECES_BEGIN) && hasMarkOfPieces(tier));
+                        SOON.until(() -> logs(third, PIECES_BEGIN) && hasMarkOfPieces(tier));
                         goesOn.run();
                         door.set(fourth.api());
                         third.terminate();

@@ -7,6 +7,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -171,7 +172,7 @@ class PiecesFormatIT extends FormatSample {
             archive(api, "based", "3");
             archive(api, "based", "4");
             // The base rises in the background.
-            Thread.sleep(3_000);
+            Waiting.ms(3_000);
             answers.put("copied", answers(api));
             Command.against(server.url(), "backup", into.resolve("backup").toString())
                     .succeeded();

@@ -6,6 +6,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 
 /** Writes the folder of a {@link Release}, with that release's jar on the class path. {@code packaging/sample} runs it. */
 final class Recorder {
@@ -132,13 +132,13 @@ final class Recorder {
     private static void adopt(Api api, RedisProcess source) {
         source.ask("XADD", "orders", "1-1", "n", "1", "n", "again");
         assertEquals(201, api.put("orders", "{\"adopt\":{}}").status());
-        Awaitility.await()
+        Waiting.await()
                 .until(() -> api.ndjson("/v1/streams/orders/events").text().contains("again"));
         source.ask(
                 "EVAL",
                 "for i = 2, 6 do redis.call('XADD', 'orders', 'MAXLEN', 2, i .. '-1', 'n', i) end return 1",
                 "0");
-        Awaitility.await()
+        Waiting.await()
                 .until(() -> api.ndjson("/v1/streams/orders/events?on_gap=continue")
                         .text()
                         .contains("6-1"));
@@ -149,7 +149,7 @@ final class Recorder {
         Process follower = new ProcessBuilder(Command.command(
                         List.of("append", "log", "--url", server.url(), "--follow-file", log.toString())))
                 .start();
-        Awaitility.await()
+        Waiting.await()
                 .ignoreExceptions()
                 .until(() -> server.api().events("/v1/streams/log/events").size() == 3);
         follower.destroyForcibly().waitFor();
@@ -157,7 +157,7 @@ final class Recorder {
 
     private static void foldAll(Api api) {
         for (String stream : Release.streams(api).fieldNames()) {
-            Awaitility.await().until(() -> {
+            Waiting.await().until(() -> {
                 api.fold(stream);
                 return api.watermark(stream).compareTo(api.seam(stream).getString("tail")) >= 0;
             });

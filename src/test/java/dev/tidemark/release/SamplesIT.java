@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
@@ -15,12 +16,10 @@ import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,7 +64,7 @@ class SamplesIT {
                 assertGoesOn(recorded.getJsonObject("killed"), server.api());
 
                 source.ask("XADD", "orders", "7-1", "n", "7");
-                Awaitility.await().until(() -> ids(server.api(), "orders").contains("7-1"));
+                Waiting.await().until(() -> ids(server.api(), "orders").contains("7-1"));
                 assertEquals(List.of("1-1", "5-1", "6-1", "7-1"), ids(server.api(), "orders"));
 
                 assertFollowingGoesOn(server);
@@ -81,12 +80,10 @@ class SamplesIT {
                 ServerProcess node = start(
                         "node", Release.ofNode(work.resolve("cluster/tier"), redis.port(), TestJvms.freePort()))) {
             // A node listens before it has taken its shards over.
-            Awaitility.await("all shards are served")
-                    .atMost(Duration.ofSeconds(60))
-                    .until(() -> {
-                        Api.Answer list = node.api().get("/v1/streams");
-                        return list.status() == 200 && list.json().getBoolean("complete", true);
-                    });
+            Waiting.await("all shards are served").until(() -> {
+                Api.Answer list = node.api().get("/v1/streams");
+                return list.status() == 200 && list.json().getBoolean("complete", true);
+            });
             assertGoesOn(recorded.getJsonObject("cluster"), node.api());
             node.assertCleanLog();
         }
@@ -220,8 +217,7 @@ class SamplesIT {
                         List.of("append", "log", "--url", server.url(), "--follow-file", log.toString())))
                 .start();
         try {
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
+            Waiting.await()
                     .until(() -> server.api().payloads("/v1/streams/log/events").contains("4"));
             assertEquals(List.of("1", "2", "3", "4"), server.api().payloads("/v1/streams/log/events"));
         } finally {

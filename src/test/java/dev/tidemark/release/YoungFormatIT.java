@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -73,9 +73,7 @@ class YoungFormatIT extends FormatSample {
             for (String stream : List.of("idle", "woken", "moved", "deleted")) {
                 assertEquals(201, api.append(stream, List.of("1", "\"twö\"")).status());
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(40))
-                    .until(() -> api.get("/metrics").text().contains("\ntidemark_streams_idle 4.0\n"));
+            Waiting.await().until(() -> api.get("/metrics").text().contains("\ntidemark_streams_idle 4.0\n"));
             assertEquals(204, api.delete("deleted").status());
             assertEquals(201, api.append("woken", List.of("2")).status());
             for (int fold = 0; fold < 70; fold++) {

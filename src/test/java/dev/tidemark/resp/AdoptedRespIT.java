@@ -5,18 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients read a stream that other programs write, also the part that Redis no longer has. */
-@Timeout(240)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class AdoptedRespIT {
     private static final int PORT = TestJvms.freePort();
 
@@ -59,9 +59,7 @@ class AdoptedRespIT {
     }
 
     private static void awaitLength(RespSocket client, String key, int length) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertEquals(":" + length + "\r\n", client.ask("XLEN", key)));
+        Waiting.await().untilAsserted(() -> assertEquals(":" + length + "\r\n", client.ask("XLEN", key)));
     }
 
     // ---- beside a Redis that still has everything
@@ -88,7 +86,7 @@ class AdoptedRespIT {
 
     @Test
     void readsAreThoseOfARedisThatWasNeverTrimmed() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         List<String> ids = ids(random);
         assertEquals(201, server.api().put("orders", "{\"adopt\":{}}").status());

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -60,8 +59,7 @@ class ClusterRespIT {
         NODES.add(launch("first"));
         NODES.add(launch("second"));
         NODES.forEach(ServerProcess::awaitReady);
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
+        Waiting.await()
                 .until(() -> NODES.stream()
                         .map(node -> node.api().get("/metrics").text())
                         .allMatch(text -> text.contains("\ntidemark_cluster_shards 1")
@@ -132,9 +130,7 @@ class ClusterRespIT {
 
     private static void awaitBlocked(int port, int clients) throws IOException {
         try (RespSocket other = new RespSocket(port)) {
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .until(() -> other.ask("INFO", "clients").contains("blocked_clients:" + clients + "\r"));
+            Waiting.await().until(() -> other.ask("INFO", "clients").contains("blocked_clients:" + clients + "\r"));
         }
     }
 
@@ -312,7 +308,7 @@ class ClusterRespIT {
         awaitBlocked(PORTS.get(0), 2 * STREAMS.size());
         NODES.get(1).kill();
         try (RespSocket client = new RespSocket(PORTS.get(0))) {
-            Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> {
+            Waiting.await().until(() -> {
                 String size = client.ask("DBSIZE");
                 assertTrue(size.equals(":4\r\n") || size.startsWith("-TRYAGAIN"), size);
                 return size.startsWith(":");

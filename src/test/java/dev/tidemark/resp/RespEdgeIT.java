@@ -24,6 +24,7 @@ import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.Streams;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -55,7 +56,7 @@ class RespEdgeIT {
 
     @AfterEach
     void close() throws Exception {
-        vertx.close().toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     private static String id(int number) {
@@ -145,7 +146,7 @@ class RespEdgeIT {
                         null,
                         20_000,
                         1_000));
-        vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         return new RespSocket(port);
     }
 

@@ -28,6 +28,7 @@ import dev.tidemark.resp.command.Writing;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Streams;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -45,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The port over appends and groups whose calls the test answers. */
-@Timeout(60)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RespFaultsIT {
     private final Problem away = Problem.unavailable(Problem.Stored.UNKNOWN, "Redis is away");
     private final Vertx vertx = Vertx.vertx();
@@ -97,14 +98,14 @@ class RespFaultsIT {
                         null,
                         20_000,
                         15_000));
-        vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        vertx.deployVerticle(edge).toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         client = new RespSocket(port);
     }
 
     @AfterEach
     void close() throws Exception {
         client.close();
-        vertx.close().toCompletionStage().toCompletableFuture().get(20, TimeUnit.SECONDS);
+        vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     private Call next(String method) throws InterruptedException {

@@ -1,6 +1,6 @@
 package dev.tidemark.resp;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +25,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The things that frameworks, autoscalers and programs for Redis 8 expect of the port. Streams are young, and soon idle. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RespFrameworksIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int PORT = TestJvms.freePort();
 
     @RegisterExtension
@@ -113,7 +112,7 @@ class RespFrameworksIT {
         assertEquals(201, SERVER.api().put(key, "{\"stripes\":2}").status());
         port.expect("XGROUP CREATE K g 0", ".OK|");
         append(1_500);
-        await().atMost(PATIENCE).until(() -> number("XLEN K") == 1_500);
+        await().until(() -> number("XLEN K") == 1_500);
         long estimate = number("XINFO GROUPS K");
         assertTrue(estimate >= 1_000 && estimate <= 1_500, "" + estimate);
         assertEquals(
@@ -128,8 +127,7 @@ class RespFrameworksIT {
         port.expect("XGROUP CREATE K done $", ".OK|");
         port.expect("XGROUP CREATE K late 0", ".OK|");
         port.expect("XTRIM K MAXLEN 0 DELREF", ":0|");
-        await().atMost(PATIENCE)
-                .until(() -> SERVER.process().log().toString().contains("XGROUP SETID " + key + " late $"));
+        await().until(() -> SERVER.process().log().toString().contains("XGROUP SETID " + key + " late $"));
         assertFalse(SERVER.process().log().toString().contains(key + " done"));
     }
 
@@ -143,18 +141,18 @@ class RespFrameworksIT {
         port.expect("EXISTS K", ":0|");
         queue("XADD K * a 1", "PEXPIRE K 1");
         port.expect("EXEC", ".2|.*|:1|");
-        await().atMost(PATIENCE).until(() -> number("TTL K") == -2);
+        await().until(() -> number("TTL K") == -2);
     }
 
     @Test
     void theSameLifetimeBeginsAnewWithoutAnAppendAndIsNotWrittenWithOne() throws IOException {
         append(1);
         port.expect("EXPIRE K 3600", ":1|");
-        await().atMost(PATIENCE).until(() -> number("PTTL K") < 3_598_500);
+        await().until(() -> number("PTTL K") < 3_598_500);
         long beforeMs = System.currentTimeMillis();
         port.expect("EXPIRE K 3600", ":1|");
         assertTrue(number("PTTL K") + System.currentTimeMillis() >= beforeMs + 3_599_900);
-        await().atMost(PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             String record = SERVER.api().get(Api.stream(key) + "/record").text();
             queue("XADD K * a 1", "EXPIRE K 3600");
             port.expect("EXEC", ".*|:1|");

@@ -8,6 +8,8 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
@@ -29,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients read archive and live log of a stream as one Redis stream, and get what a Redis would answer. */
-@Timeout(240)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RespIT {
     private static final int PORT = TestJvms.freePort();
 
@@ -135,7 +137,7 @@ class RespIT {
                 "XLEN",
                 "XRANGE none x +",
                 "SELECT 0");
-        Random random = new Random(Long.getLong("tidemark.seed", 1));
+        Random random = new Random(Seed.value());
         try (RedisProcess redis = InstalledRedis.start(dir);
                 RespSocket theirs = new RespSocket(redis.port());
                 RespSocket ours = new RespSocket(PORT)) {
@@ -186,7 +188,7 @@ class RespIT {
     /** Random reads of the same entries, wrong ones included. */
     @Test
     void repliesAreThoseOfARedisByteForByte(@TempDir Path dir) throws Exception {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         List<String> ids = mixedEvents("mixed");
         try (RedisProcess redis = InstalledRedis.start(dir);

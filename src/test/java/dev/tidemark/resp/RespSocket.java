@@ -1,5 +1,6 @@
 package dev.tidemark.resp;
 
+import dev.tidemark.support.Waiting;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -14,7 +15,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 
 /** A Redis client that understands nothing: it gives replies as they came, each byte a character. */
 public final class RespSocket implements AutoCloseable {
@@ -76,9 +76,8 @@ public final class RespSocket implements AutoCloseable {
 
     /** Waits until the server has so many clients that wait for entries. */
     public void awaitBlocked(int clients) {
-        Awaitility.await()
+        Waiting.await()
                 .pollInterval(Duration.ofMillis(10))
-                .atMost(Duration.ofMillis(PATIENCE_MS))
                 .until(() -> ask("INFO", "clients").contains("blocked_clients:" + clients + "\r"));
     }
 

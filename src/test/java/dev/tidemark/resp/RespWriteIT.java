@@ -14,6 +14,8 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
@@ -24,7 +26,6 @@ import java.net.SocketException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -36,7 +37,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients append to streams and consume them, and get what a Redis would answer. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RespWriteIT {
     private static final int PORT = TestJvms.freePort();
     private static final String OK = "+OK\r\n";
@@ -267,7 +267,7 @@ class RespWriteIT {
             one.close();
         }
         assertTrue(cut > 0);
-        Awaitility.await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> {
+        Waiting.await().ignoreExceptions().until(() -> {
             try (RespSocket next = new RespSocket(PORT)) {
                 return next.ask("XADD", "stuck", "*", "a", "x".repeat(2 << 20)).startsWith("$");
             }
@@ -355,9 +355,7 @@ class RespWriteIT {
         for (int delivery = 1; delivery <= 2; delivery++) {
             assertEquals(added, ids(client.line("XREADGROUP GROUP g c BLOCK 0 STREAMS retried >")));
         }
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> client.line("XPENDING retried g - + 9").equals("*0\r\n"));
+        Waiting.await().until(() -> client.line("XPENDING retried g - + 9").equals("*0\r\n"));
         assertEquals("*0\r\n", client.line("XCLAIM retried g c 0 " + added.get(0) + " FORCE"));
         assertEquals(
                 1, SERVER.api().get(Api.stream("retried") + "/groups/g").json().getInteger("dead"));
@@ -440,7 +438,7 @@ class RespWriteIT {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void randomSequencesGetTheAnswersOfARedis(@TempDir Path dir) throws Exception {
-        long first = Long.getLong("tidemark.seed", System.currentTimeMillis());
+        long first = Seed.value();
         int sequences = Integer.getInteger("tidemark.sequences", 48);
         AtomicInteger next = new AtomicInteger();
         AtomicInteger repeated = new AtomicInteger();
@@ -483,9 +481,7 @@ class RespWriteIT {
                     throw late;
                 }
                 repeated.incrementAndGet();
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(60))
-                        .until(() -> ours.line("XADD awake * a b").startsWith("$"));
+                Waiting.await().until(() -> ours.line("XADD awake * a b").startsWith("$"));
             }
         }
     }
@@ -520,8 +516,7 @@ class RespWriteIT {
             spring.awaitNumbers(List.of(0));
             SERVER.process().killRedis();
             for (String write : List.of("XADD done-spring * n -1", "XACK jobs spring 0-1", "XADD jobs * n 1")) {
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(60))
+                Waiting.await()
                         .until(() ->
                                 !client.line(write).matches("(?s)-(TRYAGAIN|ERR the entry may have been stored).*"));
             }

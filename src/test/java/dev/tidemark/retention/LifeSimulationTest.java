@@ -3,6 +3,7 @@ package dev.tidemark.retention;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,8 +12,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** {@code -Dtidemark.seed} repeats a seed; {@code -Dtidemark.seeds} runs so many from there. */
 class LifeSimulationTest {
 
-    private static final long FIRST = Long.getLong("tidemark.seed", 0);
-    private static final int SEEDS = Integer.getInteger("tidemark.seeds", FIRST == 0 ? 300 : 1);
+    private static final long FIRST = Seed.or(0);
+    private static final int SEEDS = Seed.count(300);
 
     private static int run(long seed, LifeSimulation.Mutant mutant) {
         LifeSimulation simulation = new LifeSimulation(seed, mutant);

@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,7 +83,7 @@ class RedisMemoryIT {
 
     private static void pause() {
         try {
-            Thread.sleep(100);
+            Waiting.interruptibly(100);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
@@ -112,9 +111,7 @@ class RedisMemoryIT {
                 assertTrue(payloads.get(i).startsWith("{\"n\":" + i + ","), "event " + i);
             }
         }
-        Awaitility.await("it has healed")
-                .atMost(Duration.ofSeconds(20))
-                .until(() -> !ready().contains("Redis is too full"));
+        Waiting.await("it has healed").until(() -> !ready().contains("Redis is too full"));
         assertTrue(usedBytes() < 16 << 20);
     }
 
@@ -129,8 +126,7 @@ class RedisMemoryIT {
             assertTrue(answer.text().contains("OOM"), answer::text);
             assertTrue(answer.response().headers().firstValue("Retry-After").isPresent());
             String key = redis.texts("KEYS", "tidemark:{limit#0/*}:live").get(0);
-            Awaitility.await("what could be folded is folded and trimmed")
-                    .atMost(Duration.ofSeconds(20))
+            Waiting.await("what could be folded is folded and trimmed")
                     .until(() -> redis.text("XLEN", key).equals("0"));
             assertEquals(
                     BATCH,
@@ -138,8 +134,7 @@ class RedisMemoryIT {
             assertTrue(ready().contains("Redis is too full"), ready());
             redis.call("CONFIG", "SET", "maxmemory", "1073741824");
         }
-        Awaitility.await("appends succeed again")
-                .atMost(Duration.ofSeconds(3))
+        Waiting.await("appends succeed again")
                 .until(() -> server.api().append("limit", batch(BATCH)).status() == 201);
         assertEquals(
                 2 * BATCH,

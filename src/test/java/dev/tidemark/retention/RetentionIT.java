@@ -1,6 +1,6 @@
 package dev.tidemark.retention;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -52,9 +52,7 @@ class RetentionIT {
     }
 
     private static void eventually(Callable<Boolean> condition) {
-        await().atMost(Duration.ofSeconds(30))
-                .pollInterval(Duration.ofMillis(50))
-                .until(condition);
+        await().pollInterval(Duration.ofMillis(50)).until(condition);
     }
 
     private static int live(String stream) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ class VertxLoopsTest {
 
     @AfterEach
     void close() throws Exception {
-        vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+        vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     @Test
@@ -41,7 +42,9 @@ class VertxLoopsTest {
             });
             order.add("caller");
         });
-        assertEquals(List.of("caller", "first true", "second", "timer true"), done.get(10, TimeUnit.SECONDS));
+        assertEquals(
+                List.of("caller", "first true", "second", "timer true"),
+                done.get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
     }
 
     @Test
@@ -63,7 +66,7 @@ class VertxLoopsTest {
                 }
             });
         });
-        int before = steps.get(10, TimeUnit.SECONDS);
+        int before = steps.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         assertTrue(before < 1_000, before + " steps before the timer");
     }
 
@@ -80,7 +83,7 @@ class VertxLoopsTest {
             loop.post(() -> order.add("step 2"));
             loop.post(() -> done.complete(order));
         });
-        assertEquals(List.of("step 1", "answer", "step 2"), done.get(10, TimeUnit.SECONDS));
+        assertEquals(List.of("step 1", "answer", "step 2"), done.get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
     }
 
     @Test

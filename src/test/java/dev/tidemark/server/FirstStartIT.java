@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -144,7 +145,7 @@ class FirstStartIT {
 
     private static void assertRefused(Path data, String named) throws Exception {
         try (ServerProcess server = ServerProcess.launch(data, Map.of(), List.of())) {
-            assertTrue(server.process().waitFor(60, TimeUnit.SECONDS), "it goes on");
+            assertTrue(server.process().waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS), "it goes on");
             assertEquals(1, server.process().exitValue());
             server.awaitLogEnd();
             String last =

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.Vertx;
@@ -36,7 +38,7 @@ class OrderIT {
     static Path folder;
 
     private final Vertx vertx = Vertx.vertx();
-    private final SteppingClock clock = new SteppingClock(System.nanoTime());
+    private final SteppingClock clock = new SteppingClock(Seed.value());
     private SingleServer server = new SingleServer(vertx, configuration(folder), clock);
 
     /** A wall clock that steps by up to 300 ms to either side many times a second; its monotonic time is the system's. */
@@ -85,7 +87,7 @@ class OrderIT {
     }
 
     private static void done(io.vertx.core.Future<?> future) throws Exception {
-        Object unused = future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+        Object unused = future.toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     @Test

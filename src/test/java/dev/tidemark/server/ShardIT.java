@@ -23,6 +23,7 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterMarks;
 import dev.tidemark.support.load.Ledger;
@@ -51,7 +52,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -190,7 +190,7 @@ class ShardIT {
         Api other = new Api("http://127.0.0.1:"
                 + await(ShardWarmUp.listen(host.node, host.shards.server(1))).port());
         String event = '"' + "x".repeat(10_000) + '"';
-        ConditionFactory retried = Awaitility.await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30));
+        ConditionFactory retried = Waiting.await().pollDelay(Duration.ZERO);
         for (int i = 0; i < 32; i++) {
             retried.until(() ->
                     host.api.append("cached", Collections.nCopies(50, event)).status() == 201);
@@ -288,10 +288,10 @@ class ShardIT {
     void eventsThatRedisLostGoIntoTheTierAtOnce() throws IOException {
         Host old = owner(1);
         String folded = old.produce(0, "1").json().getString("last");
-        Awaitility.await().until(() -> old.api.seam("orders").getLong("archived_events") == 1);
+        Waiting.await().until(() -> old.api.seam("orders").getLong("archived_events") == 1);
         var unused = redis.ask("FLUSHALL");
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> folded.equals(old.api.watermark("orders")));
+        Waiting.await().until(() -> folded.equals(old.api.watermark("orders")));
         await(old.shards.stop(0, false));
 
         assertEquals(List.of("1"), owner(2).payloads("orders"));
@@ -310,7 +310,7 @@ class ShardIT {
         unused = redis.ask("RENAME", "older", key);
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
         TierSync tier = old.shards.server(0).shard().figures().tier();
-        Awaitility.await().until(tier::hasUrgent);
+        Waiting.await().until(tier::hasUrgent);
 
         if (tierIsBack) {
             Files.move(data.resolve("away"), data.resolve("tier"));
@@ -347,7 +347,7 @@ class ShardIT {
         Host host = owner(1);
         Files.move(data.resolve("tier"), data.resolve("away"));
         CompletableFuture<Api.Answer> answer = CompletableFuture.supplyAsync(() -> host.archive("orders", "1"));
-        assertThrows(TimeoutException.class, () -> answer.get(1, TimeUnit.SECONDS));
+        assertThrows(TimeoutException.class, () -> answer.get(1_000, TimeUnit.MILLISECONDS));
         Files.move(data.resolve("away"), data.resolve("tier"));
         assertEquals("archived", answer.join().json().getString("ack"));
     }
@@ -357,9 +357,9 @@ class ShardIT {
         Host old = owner(1);
         assertEquals(201, old.produce(0, "1").status());
         String shown = old.api.fold("orders").json().getString("watermark");
-        Awaitility.await().until(() -> seamCopy().contains(shown));
+        Waiting.await().until(() -> seamCopy().contains(shown));
         assertEquals(201, old.produce(1, "2").status());
-        Awaitility.await().until(() -> old.api.seam("orders").getLong("archived_events") == 2);
+        Waiting.await().until(() -> old.api.seam("orders").getLong("archived_events") == 2);
         assertEquals(shown, old.api.watermark("orders"), "the second event is only on this node's disk");
         assertTrue(seamCopy().contains(shown));
 
@@ -407,7 +407,7 @@ class ShardIT {
         assertTrue(next.api.get(Api.stream("changed")).text().contains("\"archive_max_age\":\"30d\""));
         assertEquals(404, next.api.get(Api.stream("gone")).status());
         assertEquals(List.of("2"), next.payloads("again"));
-        Awaitility.await().until(() -> !redis.ask("KEYS", "*").toString().contains(":deleted"));
+        Waiting.await().until(() -> !redis.ask("KEYS", "*").toString().contains(":deleted"));
         String objects =
                 new DirectoryStore(data.resolve("tier")).list("shard-0/s/").toString();
         assertFalse(objects.contains(gone) || objects.contains(replaced), objects);
@@ -425,7 +425,7 @@ class ShardIT {
         settings.put("TIDEMARK_REDIS_REPLICAS", "auto");
         var unused = redis.ask("CONFIG", "SET", "repl-diskless-sync-delay", "0");
         try (RedisProcess replica = RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
-            Awaitility.await()
+            Waiting.await()
                     .until(() -> !redis.ask("INCR", "probe").isEmpty()
                             && redis.ask("INFO", "replication")
                                     .toString()
@@ -453,7 +453,7 @@ class ShardIT {
                     "redis+sentinel://127.0.0.1:1,127.0.0.1:" + near.port() + ",127.0.0.1:" + far.port() + "/main");
             Host host = owner(1);
             String last = host.produce(0, "1").json().getString("last");
-            Awaitility.await("the tier has the event").until(() -> last.equals(host.api.watermark("orders")));
+            Waiting.await("the tier has the event").until(() -> last.equals(host.api.watermark("orders")));
 
             RedisClusterTable table = new RedisClusterTable(
                     vertx, RedisSettings.of(RedisAddress.parse(settings.get("TIDEMARK_REDIS_URL"))), Clock.system());
@@ -461,7 +461,7 @@ class ShardIT {
 
             far.kill();
             assertThrows(CompletionException.class, () -> await(table.give(0, 1, "node")));
-            Awaitility.await("the shard feels cut off")
+            Waiting.await("the shard feels cut off")
                     .until(() -> host.api.get("/health/ready").text().contains("Sentinels"));
             assertEquals(503, host.produce(1, "2").status());
             assertThrows(CompletionException.class, () -> owner(2));
@@ -562,7 +562,7 @@ class ShardIT {
 
         assertEquals(201, old.archive("grown", "2").status());
         assertEquals(201, old.archive("grown", "3").status());
-        Awaitility.await().until(() -> old.api.seam("grown").getLong("live_events") <= 1);
+        Waiting.await().until(() -> old.api.seam("grown").getLong("live_events") <= 1);
         assertEquals(201, old.api.append("same", List.of("2")).status());
         assertEquals(
                 200, old.api.put("changed", "{\"archive_max_age\":\"20d\"}").status());
@@ -653,7 +653,7 @@ class ShardIT {
         assertFalse(undone.shards.isFenced(0));
         var unused = redis.ask("SET", OWNER_KEY, "shard 0123456789abcdef/1/7 elsewhere");
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        Awaitility.await().until(() -> undone.shards.isFenced(0));
+        Waiting.await().until(() -> undone.shards.isFenced(0));
         assertTrue(redis.ask("GET", OWNER_KEY).toString().contains("elsewhere"));
         unused = redis.ask("DEL", OWNER_KEY);
         assertEquals(503, undone.produce(1, "2").status());
@@ -690,7 +690,7 @@ class ShardIT {
         assertEquals(201, second.produce(0, "2").status());
         second.envelope("sorted", "time", clock.wallMs());
         older.run();
-        Awaitility.await().until(() -> second.shards.isFenced(0));
+        Waiting.await().until(() -> second.shards.isFenced(0));
         await(second.shards.stop(0, false));
 
         Host third = owner(3);
@@ -713,7 +713,7 @@ class ShardIT {
         Host second = owner(2);
         assertEquals(201, second.api.append("other", List.of("1")).status());
         older.run();
-        Awaitility.await().until(() -> second.shards.isFenced(0));
+        Waiting.await().until(() -> second.shards.isFenced(0));
         await(second.shards.stop(0, false));
 
         List<JsonObject> lines = owner(3).api.lines(Api.stream("orders") + "/events");
@@ -735,7 +735,7 @@ class ShardIT {
         Host second = owner(2);
         assertEquals(404, second.api.get(Api.stream("copied")).status());
         assertEquals(404, second.api.get(Api.stream("uncopied")).status());
-        Awaitility.await().until(() -> !redis.ask("KEYS", "*").toString().contains("copied"));
+        Waiting.await().until(() -> !redis.ask("KEYS", "*").toString().contains("copied"));
     }
 
     @Test
@@ -768,9 +768,7 @@ class ShardIT {
         old.envelope("sorted", "time", clock.wallMs());
         var unused = redis.ask("FLUSHALL");
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> old.api.seam("sorted").getValue("watermark") != null);
+        Waiting.await().until(() -> old.api.seam("sorted").getValue("watermark") != null);
         await(old.shards.stop(0, false));
 
         assertEquals(List.of("1"), owner(2).payloads("sorted"));
@@ -780,7 +778,7 @@ class ShardIT {
     void aClaimThatRedisLostIsMadeAgainUnderTheSameEpoch() throws IOException {
         Host host = owner(1);
         var unused = redis.ask("DEL", OWNER_KEY);
-        Awaitility.await().until(() -> redis.ask("KEYS", "*").toString().contains(OWNER_KEY));
+        Waiting.await().until(() -> redis.ask("KEYS", "*").toString().contains(OWNER_KEY));
         assertEquals(201, host.produce(0, "1").status());
         assertEquals(List.of("1"), owner(2).payloads("orders"));
     }
@@ -791,7 +789,7 @@ class ShardIT {
         TierOwner undone = new TierOwner(new DirectoryStore(data.resolve("tier/shard-0")), "undone", 2, data);
         undone.succeed(undone.newest());
         assertEquals(201, host.produce(0, "1").status());
-        Awaitility.await().until(() -> host.shards.isFenced(0));
+        Waiting.await().until(() -> host.shards.isFenced(0));
 
         await(host.shards.stop(0, false));
         host.start(2);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.http.RawClient;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.Follower;
@@ -19,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,18 +54,19 @@ class ShutdownIT {
             for (int i = 0; i < FROZEN; i++) {
                 var unused = crowd.join("s", "", Crowd.Pace.STALLED);
             }
-            crowd.await("hello", 30, fast, Crowd.Member::greeted);
+            crowd.await("hello", fast, Crowd.Member::greeted);
             Thread writer = new Thread(() -> write(api), "writer");
             writer.start();
-            crowd.await("events", 30, fast, member -> member.events() > 50);
+            crowd.await("events", fast, member -> member.events() > 50);
             // Connected before the stop, asking during it.
             List<RawClient> waiting = connected(server);
 
             long stoppedNs = System.nanoTime();
             assertTrue(server.process().toHandle().destroy());
-            crowd.await("a close frame", 10, fast, member -> member.closeCode() != 0);
+            crowd.await("a close frame", fast, member -> member.closeCode() != 0);
             List<JsonObject> answers = ask(waiting);
-            assertTrue(server.process().waitFor(EXIT_MS_MAX, TimeUnit.MILLISECONDS), "still there after the bound");
+            server.awaitEnd();
+            Speed.expectSince("the stop", stoppedNs, EXIT_MS_MAX);
             long exitMs = (System.nanoTime() - stoppedNs) / 1_000_000;
             System.out.println("exit after " + exitMs + " ms, with " + FROZEN + " of " + FOLLOWERS + " frozen; answers"
                     + " during the drain: " + answers);
@@ -170,7 +171,7 @@ class ShutdownIT {
                     again.api()
                             .append("s", "application/json", Follower.utf8(Crowd.payload(next)))
                             .status());
-            crowd.await("the next event", 30, after, member -> member.last() == next);
+            crowd.await("the next event", after, member -> member.last() == next);
             for (int i = 0; i < after.size(); i++) {
                 Crowd.Member one = after.get(i);
                 assertEquals(0, one.wrong(), one::toString);

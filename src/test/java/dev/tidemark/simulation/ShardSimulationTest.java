@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.support.Seed;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** {@code -Dtidemark.seeds=N} runs more seeds. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
@@ -18,11 +18,7 @@ class ShardSimulationTest {
 
     @Test
     void theShardKeepsItsPromises() throws Exception {
-        Long only = Long.getLong("tidemark.seed");
-        long[] seeds = only == null
-                ? LongStream.range(0, Math.max(SEEDS, Long.getLong("tidemark.seeds", 0)))
-                        .toArray()
-                : new long[] {only};
+        long[] seeds = Seed.range(Seed.count(SEEDS)).toArray();
         Set<String> unmet = new TreeSet<>(List.of(
                 "a start of SERVER",
                 "a start of SERVER_WITH_TIER",
@@ -51,7 +47,7 @@ class ShardSimulationTest {
             }
             unmet.removeAll(result.counts().keySet());
         }
-        assertTrue(only != null || unmet.isEmpty(), "no seed has met " + unmet);
+        assertTrue(seeds.length < SEEDS || unmet.isEmpty(), "no seed has met " + unmet);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -29,7 +30,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -243,8 +243,7 @@ class SpreadArchiveIT {
         NodeProcess owner = cluster.owner("log", busy);
         Api other = cluster.apiBeside(owner);
         cluster.removeNode(owner, new Ledger());
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
+        Waiting.await()
                 .ignoreExceptions()
                 .untilAsserted(() -> assertEquals(all, Api.ids(other.events(Api.stream("log") + "/events"))));
         assertEquals(0, marksOfPruning("log", busy));
@@ -259,8 +258,7 @@ class SpreadArchiveIT {
         long tomorrowMs = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
         Files.writeString(clock, "24h");
         AtomicInteger seq = new AtomicInteger();
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(3))
+        Waiting.await()
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> EventId.parse(append(other, "log", "large", 6 + seq.getAndIncrement(), "x")
                                         .json()
@@ -268,9 +266,7 @@ class SpreadArchiveIT {
                                 .ms()
                         >= tomorrowMs);
         assertEquals(200, other.fold("log").status());
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .until(() -> !all.get(0).equals(other.seam("log").getString("earliest")));
+        Waiting.await().until(() -> !all.get(0).equals(other.seam("log").getString("earliest")));
         List<String> kept = Api.ids(other.events(Api.stream("log") + "/events"));
         // The new owner's short copy of the old file is within the limit, and may stay.
         List<String> old = kept.stream().filter(all::contains).toList();

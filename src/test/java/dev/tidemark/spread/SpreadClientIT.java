@@ -18,6 +18,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,7 +37,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -79,8 +78,7 @@ class SpreadClientIT {
             NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
         }
         NODES.forEach(ServerProcess::awaitReady);
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        Waiting.await()
                 .until(() -> NODES.stream()
                         .map(node -> node.api().get("/metrics").text())
                         .allMatch(metrics -> (int) Api.figure(metrics, "tidemark_cluster_shards") == SHARDS / 3
@@ -206,8 +204,7 @@ class SpreadClientIT {
     private static List<String> follow(TidemarkClient client, String stream, String cursor, int events) {
         List<String> got = new CopyOnWriteArrayList<>();
         try (Subscription subscription = client.subscribe(stream, Follow.after(cursor), event -> got.add(event.id()))) {
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
+            Waiting.await()
                     .until(() -> got.size() >= events || subscription.done().isDone());
         }
         return got.stream().sorted().toList();
@@ -245,7 +242,7 @@ class SpreadClientIT {
                         .equals(owner))
                 .findFirst()
                 .orElseThrow();
-        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> {
+        Waiting.await().until(() -> {
             sent.clear();
             var unused = producer.append(NewEvent.json("1"));
             return sent.stream()

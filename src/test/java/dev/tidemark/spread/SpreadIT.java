@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
@@ -21,7 +22,6 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -33,7 +33,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -72,8 +71,7 @@ class SpreadIT {
             NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
         }
         NODES.forEach(ServerProcess::awaitReady);
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        Waiting.await()
                 .until(() -> NODES.stream()
                         .allMatch(node -> figure(node.api(), "cluster_shards") == SHARDS / 3
                                 && figure(node.api(), "cluster_shards_away") == 0));
@@ -443,8 +441,7 @@ class SpreadIT {
                         .toList(),
                 tail.getJsonArray("missing_members").getList());
 
-        Awaitility.await()
-                .until(() -> other.get("/v1/streams/paused/tail").json().getBoolean("complete"));
+        Waiting.await().until(() -> other.get("/v1/streams/paused/tail").json().getBoolean("complete"));
         List<String> all = paged("paused", "asc", "after");
         List<String> rest = Api.ids(other.events("/v1/streams/paused/events?after=" + tail.getString("cursor")));
         assertTrue(Collections.disjoint(rest, others));

@@ -36,7 +36,7 @@ public record Command(int exit, byte[] out, String err) {
                     .redirectError(err.toFile())
                     .start();
             process.getOutputStream().close();
-            if (!process.waitFor(120, TimeUnit.SECONDS)) {
+            if (!process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IllegalStateException("doesn't end: " + words + ": " + Files.readString(err));
             }

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 import org.yaml.snakeyaml.Yaml;
 
 /** A real Prometheus with the manual's alert rules, which scrapes servers each second. */
@@ -85,9 +84,8 @@ public final class Prometheus implements AutoCloseable {
 
     public void awaitData(List<String> expressions) {
         List<String> left = new ArrayList<>(expressions);
-        Awaitility.await("data for every expression")
+        Waiting.await("data for every expression")
                 .pollInterval(Duration.ofMillis(500))
-                .atMost(Duration.ofSeconds(60))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .untilAsserted(() -> {
                     for (String expression : List.copyOf(left)) {

@@ -21,12 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 
 /** A server as users start it: the jar in a process of its own, with its own child Redis, on a free port. */
 public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready on (https?://\\S+)");
-    private static final long START_SECONDS = 120;
 
     /** Exit code of a JVM that has stopped in order because of SIGTERM. */
     public static final int TERMINATED = 143;
@@ -158,7 +156,7 @@ public final class ServerProcess implements AutoCloseable {
 
     public void awaitReady() {
         try {
-            ready.get(START_SECONDS, TimeUnit.SECONDS);
+            ready.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("not ready: " + log(), e);
         } catch (InterruptedException e) {
@@ -275,7 +273,7 @@ public final class ServerProcess implements AutoCloseable {
 
     public void awaitEnd() {
         try {
-            if (!process.waitFor(60, TimeUnit.SECONDS)) {
+            if (!process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IllegalStateException("the server doesn't end: " + log());
             }
@@ -311,7 +309,7 @@ public final class ServerProcess implements AutoCloseable {
     static void killRedis(Path data) {
         redis(data).ifPresent(child -> {
             child.destroyForcibly();
-            Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> hasEnded(child));
+            Waiting.await().pollInterval(Duration.ofMillis(5)).until(() -> hasEnded(child));
         });
     }
 

@@ -9,6 +9,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
@@ -26,7 +27,6 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -75,7 +75,7 @@ class BackupIT {
             redis.text("EVAL", READINGS, "0");
         }
         assertEquals(201, api.put(ADOPTED, "{\"adopt\":{}}").status());
-        Awaitility.await().until(() -> events(api, ADOPTED).size() == 3);
+        Waiting.await().until(() -> events(api, ADOPTED).size() == 3);
         AtomicBoolean stop = new AtomicBoolean();
         Thread writer = new Thread(() -> {
             for (int i = 0; !stop.get(); i += BATCH) {

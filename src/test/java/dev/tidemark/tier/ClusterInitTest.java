@@ -20,6 +20,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.support.Seed;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A single server's tier in a directory becomes a cluster's in memory. */
 class ClusterInitTest {
     private static final int SHARDS = 4;
-    private static final long SEED = Long.getLong("tidemark.seed", 1);
+    private static final long SEED = Seed.value();
 
     @TempDir
     Path dir;

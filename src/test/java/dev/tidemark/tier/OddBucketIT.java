@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +76,7 @@ class OddBucketIT extends TierStoreContract {
     }
 
     @Test
-    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Timeout(value = Waiting.TEST_DEADLINE_S, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void anUploadThatTheStoreDoesNotTakeFails() throws IOException {
         bucket.hangs = (kind, name) -> true;
         ObjectStore store = new S3Store(StoreUrl.parse(bucket.url()), Duration.ofMillis(200));

@@ -2,6 +2,7 @@ package dev.tidemark.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.net.URI;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -52,8 +52,7 @@ class OtherStoresIT extends TierStoreContract {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        Awaitility.await(store + ", whose log is " + log)
-                .atMost(Duration.ofSeconds(60))
+        Waiting.await(store + ", whose log is " + log)
                 .pollInterval(Duration.ofMillis(500))
                 .failFast(() -> !process.isAlive())
                 .ignoreExceptions()

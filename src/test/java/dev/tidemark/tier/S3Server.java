@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
@@ -8,10 +9,8 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 
 /**
  * S3Proxy in a process of its own, with the bucket {@code events} in a directory. Maven brings its libraries the first time, by
@@ -63,9 +62,7 @@ public final class S3Server implements AutoCloseable {
                 .redirectOutput(dir.resolve("log").toFile())
                 .start();
         S3Server server = new S3Server(process, port);
-        Awaitility.await("S3Proxy, whose log is in " + dir)
-                .atMost(Duration.ofSeconds(60))
-                .until(server::answers);
+        Waiting.await("S3Proxy, whose log is in " + dir).until(server::answers);
         return server;
     }
 

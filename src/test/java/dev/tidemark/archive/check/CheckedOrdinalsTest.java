@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a check knows of ordinals, in whatever order they come. */
 class CheckedOrdinalsTest {
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     private static Position at(long ms) {
         return new Position(ms, 0);

@@ -12,6 +12,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
@@ -178,7 +179,7 @@ class VerifyIT {
                 .start();
         process.getOutputStream().close();
         String shown = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(60, TimeUnit.SECONDS), "it doesn't end");
+        assertTrue(process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS), "it doesn't end");
         assertEquals(0, process.exitValue(), shown);
         assertTrue(shown.contains("verifying " + STREAM + ": "), () -> "no progress: " + shown);
         assertTrue(shown.contains(STREAM + ": good, " + EVENTS + " events"), shown);

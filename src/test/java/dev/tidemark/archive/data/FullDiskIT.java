@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,16 +143,13 @@ class FullDiskIT {
     }
 
     private void fill(Api api, Filling filling) {
-        Awaitility.await("a full disk")
-                .atMost(Duration.ofMinutes(15))
-                .during(REFUSED)
-                .until(() -> {
-                    int before = next;
-                    while (append(api, filling)) {
-                        assertTrue(living.size() < DISK_MIB * 100, "the disk never gets full");
-                    }
-                    return next == before && api.get("/health/ready").status() == 503;
-                });
+        Waiting.await("a full disk").during(REFUSED).until(() -> {
+            int before = next;
+            while (append(api, filling)) {
+                assertTrue(living.size() < DISK_MIB * 100, "the disk never gets full");
+            }
+            return next == before && api.get("/health/ready").status() == 503;
+        });
     }
 
     /** Appends to a new stream; false if the disk is too full. */
@@ -191,9 +188,6 @@ class FullDiskIT {
     }
 
     private static void eventually(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .atMost(Duration.ofMinutes(2))
-                .pollDelay(Duration.ZERO)
-                .until(condition);
+        Waiting.await(what).pollDelay(Duration.ZERO).until(condition);
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.data;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -75,7 +76,7 @@ final class MountedDisk implements AutoCloseable {
     public void close() {
         for (int i = 0; i < 50 && run(List.of("umount", path.toString())) != 0; i++) {
             try {
-                Thread.sleep(100);
+                Waiting.interruptibly(100);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IllegalStateException(e);

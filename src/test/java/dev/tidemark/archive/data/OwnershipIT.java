@@ -4,15 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,9 +99,7 @@ class OwnershipIT {
     void aStandbyWaitsAndTakesOverWhereTheFirstEnded() {
         ServerProcess first = first();
         ServerProcess standby = second(first.data(), "--standby");
-        Awaitility.await("standing by")
-                .atMost(Duration.ofSeconds(60))
-                .until(() -> standby.log().stream().anyMatch(line -> line.contains("standing by")));
+        Waiting.await("standing by").until(() -> standby.log().stream().anyMatch(line -> line.contains("standing by")));
         append(first, 2);
         first.kill();
         standby.awaitReady();

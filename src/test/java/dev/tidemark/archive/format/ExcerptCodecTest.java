@@ -21,11 +21,11 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,8 +42,8 @@ class ExcerptCodecTest {
     @Test
     @Tag("R26")
     void everyEventComesBackAsItWas() {
-        long seed = Objects.requireNonNull(Long.getLong("seed", System.nanoTime()));
-        System.out.println("everyEventComesBackAsItWas: -Dseed=" + seed);
+        long seed = Seed.value();
+        System.out.println("everyEventComesBackAsItWas: -Dtidemark.seed=" + seed);
         Random random = new Random(seed);
         List<Event> events = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.store.ArchiveSearch;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +30,7 @@ class SearchMarksTest {
 
     @Test
     void aSearchTakesNoMoreStepsThanTheLengthHasBitsAndOne() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 10_000; i++) {
             long count = 1 + random.nextLong(1L << random.nextInt(1, 40));

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -17,7 +17,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,8 +55,7 @@ class DeletionRaceIT {
             for (int i = 0; i < streams; i++) {
                 assertEquals(201, api.append("s" + i, List.of("1")).status());
             }
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(2))
+            Waiting.await()
                     .until(() -> api.get("/metrics").text().contains("\ntidemark_streams_idle " + streams + ".0\n"));
             for (int i = 0; i < streams; i++) {
                 String path = Api.stream("s" + i);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProbe;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,7 +73,7 @@ class FleetIT {
             assertEquals(200, api.fold("early").status());
             assertFalse(hasPieces(server));
             create(api, 990, 1_000);
-            Awaitility.await().until(() -> server.log().stream().anyMatch(line -> line.contains("share one queue")));
+            Waiting.await().until(() -> server.log().stream().anyMatch(line -> line.contains("share one queue")));
             assertTrue(hasPieces(server));
 
             assertEquals(201, api.append("late", List.of("1")).status());
@@ -82,8 +82,7 @@ class FleetIT {
             assertEquals(201, group.put("{}").status());
             assertEquals(List.of(1), group.settle("ack", 1));
             group.post("leave", JsonObject.of("consumer", "worker"));
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(150))
+            Waiting.await()
                     .pollInterval(Duration.ofSeconds(1))
                     .untilAsserted(() -> assertEquals(STREAMS - 1, metric(api, "tidemark_streams_idle")));
             assertFalse(Files.exists(server.data().resolve("archive/late")));

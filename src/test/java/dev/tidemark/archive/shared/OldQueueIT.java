@@ -11,14 +11,13 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,7 +40,7 @@ class OldQueueIT {
             archive(api, "kept", "1");
             archive(api, "deleted", "1");
             assertEquals(204, api.delete("deleted").status());
-            Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> Files.notExists(oldest));
+            Waiting.await().until(() -> Files.notExists(oldest));
             server.assertCleanLog();
         }
         try (ServerProcess server = ServerProcess.start(data, settings)) {

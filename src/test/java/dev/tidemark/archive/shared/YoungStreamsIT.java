@@ -11,6 +11,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -32,10 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,7 +78,7 @@ class YoungStreamsIT {
     }
 
     private static void await(Callable<Boolean> condition) {
-        Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().until(condition);
+        Waiting.await().ignoreExceptions().until(condition);
     }
 
     private static void awaitIdle(Api api, int streams) {
@@ -210,8 +209,7 @@ class YoungStreamsIT {
             assertEquals(204, api.delete("deleted").status());
             assertEquals(200, api.put("expires", "{\"expire_after\":\"4s\"}").status());
             for (int seed : List.of(1, 2)) {
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(40))
+                Waiting.await()
                         .ignoreExceptions()
                         .untilAsserted(() -> assertEquals(List.of(), filesWith(secret(seed, 4_000))));
             }
@@ -324,11 +322,10 @@ class YoungStreamsIT {
             try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment, source)) {
                 long beganNs = System.nanoTime();
                 for (int first = 0; first < keys; first += 100) {
-                    TimeUnit.NANOSECONDS.sleep(beganNs + first * 1_000_000L - System.nanoTime());
+                    Waiting.untilNs(beganNs + first * 1_000_000L);
                     assertEquals("1", producer.text("EVAL", hundred, "0", "" + first));
                 }
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(90))
+                Waiting.await()
                         .pollInterval(Duration.ofSeconds(1))
                         .until(
                                 () -> server.api().get("/metrics").text(),
@@ -336,8 +333,7 @@ class YoungStreamsIT {
                                         && text.contains("\ntidemark_adopted_behind_events 0.0\n"));
                 for (int key = 0; key < keys; key++) {
                     String stream = "run:" + key + ":events";
-                    Awaitility.await(stream)
-                            .atMost(Duration.ofSeconds(90))
+                    Waiting.await(stream)
                             .pollInSameThread()
                             .pollDelay(Duration.ZERO)
                             .until(() -> server.api().seam(stream).getLong("archived_events") == 20);
@@ -351,8 +347,7 @@ class YoungStreamsIT {
                     String start = "{\"n\":\"" + key + "/";
                     String stream = "run:" + key + ":events";
                     // No answer is complete before the first look at the key.
-                    List<String> history = Awaitility.await(stream)
-                            .atMost(Duration.ofSeconds(90))
+                    List<String> history = Waiting.await(stream)
                             .pollInSameThread()
                             .pollDelay(Duration.ZERO)
                             .ignoreException(IllegalStateException.class)

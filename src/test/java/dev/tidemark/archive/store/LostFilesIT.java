@@ -8,6 +8,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
 import dev.tidemark.support.client.PlainRedis;
@@ -17,14 +18,12 @@ import java.net.URI;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,8 +80,7 @@ class LostFilesIT {
     private void fold(ServerProcess server) {
         for (String stream : KINDS.keySet()) {
             // What is in the window isn't final yet, and a fold that finds files gone fails once.
-            Awaitility.await(stream + " is folded")
-                    .atMost(Duration.ofSeconds(30))
+            Waiting.await(stream + " is folded")
                     .until(() -> server.api().fold(stream).status() == 200
                             && newest.get(stream).compareTo(server.api().watermark(stream)) <= 0);
         }
@@ -202,8 +200,7 @@ class LostFilesIT {
                 Files.delete(files.get(1));
             }
             KINDS.keySet()
-                    .forEach(stream -> Awaitility.await(stream + " is searched")
-                            .atMost(Duration.ofSeconds(30))
+                    .forEach(stream -> Waiting.await(stream + " is searched")
                             .until(() -> server.api().fold(stream).status() == 200));
             assertTold(server, "before others go on", EACH);
             KINDS.keySet().forEach(stream -> append(server, stream, "new", 1));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.tidemark.support.Waiting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,7 +13,6 @@ import java.io.PipedOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class InputBufferTest {
@@ -39,7 +39,7 @@ class InputBufferTest {
         ByteArrayInputStream input =
                 new ByteArrayInputStream("0123456789".repeat(20_000).getBytes(StandardCharsets.US_ASCII));
         InputBuffer buffer = buffer(input, 100);
-        Awaitility.await().until(() -> full.get() == 1);
+        Waiting.await().until(() -> full.get() == 1);
         assertEquals(100, buffer.available());
         assertEquals(200_000 - (64 << 10), input.available());
         assertEquals(200_000, buffer.readAllBytes().length);
@@ -52,7 +52,7 @@ class InputBufferTest {
         InputBuffer buffer = buffer(new PipedInputStream(front), 1_000);
         front.write("1\n2".getBytes(StandardCharsets.US_ASCII));
         front.flush();
-        Awaitility.await().until(() -> buffer.available() == 3);
+        Waiting.await().until(() -> buffer.available() == 3);
         assertEquals(1, buffer.lines());
         buffer.stop();
         assertArrayEquals(new byte[] {'1', '\n', '2'}, buffer.readNBytes(3));

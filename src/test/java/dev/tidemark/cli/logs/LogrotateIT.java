@@ -1,13 +1,14 @@
 package dev.tidemark.cli.logs;
 
+import static dev.tidemark.support.Waiting.await;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.client.Api;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dtidemark.rotations=100} runs so many rotations in each of all combinations.
  */
 class LogrotateIT {
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final int ROTATIONS = Integer.getInteger("tidemark.rotations", 0);
     private static final int LINES_A_SECOND = 2_000;
     private static final int AT_ONCE = 3;
@@ -123,13 +124,11 @@ class LogrotateIT {
             writeNeighbours();
             Process follower = follow();
             try {
-                await().atMost(Duration.ofMinutes(1)).until(() -> said().contains("following") && hasState());
+                await().until(() -> said().contains("following") && hasState());
                 Future<?> writer = threads.submit(this::write);
                 for (int rotation = 1; rotation <= rotations; rotation++) {
                     int due = written + 200 + random.nextInt(1_200);
-                    await().pollInterval(Duration.ofMillis(10))
-                            .atMost(Duration.ofMinutes(1))
-                            .until(() -> written >= due);
+                    await().pollInterval(Duration.ofMillis(10)).until(() -> written >= due);
                     writeNeighbours();
                     if (!follower.isAlive() && random.nextInt(2) == 0) {
                         follower = follow();
@@ -146,7 +145,7 @@ class LogrotateIT {
                 writes = false;
                 writer.get();
                 follower = follower.isAlive() ? follower : follow();
-                await().atMost(Duration.ofMinutes(2)).ignoreExceptions().until(this::hasLastLine);
+                await().ignoreExceptions().until(this::hasLastLine);
                 return stream + ": " + rotations + " rotations, " + kills + " kills, " + compared();
             } finally {
                 writes = false;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -78,7 +78,8 @@ class ClientScenariosIT {
             Path gate = newPath();
             client.begin("append", stream, "events", numbers(0, 200), "gate", gate, "gate_at", 50);
             client.awaitFirstLine();
-            client.proxy.lose(STORED, () -> assertDoesNotThrow(() -> unanswered.await(1, TimeUnit.MINUTES)));
+            client.proxy.lose(
+                    STORED, () -> assertDoesNotThrow(() -> unanswered.await(Waiting.DEADLINE_S, TimeUnit.SECONDS)));
             Files.createFile(gate);
             client.output();
             assertTrue(client.proxy.hasLost());
@@ -320,7 +321,7 @@ class ClientScenariosIT {
     }
 
     private static ConditionFactory await() {
-        return Awaitility.await().dontCatchUncaughtExceptions().atMost(Duration.ofSeconds(90));
+        return Waiting.await().dontCatchUncaughtExceptions();
     }
 
     private static Path newPath() {

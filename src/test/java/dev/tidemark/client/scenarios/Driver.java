@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.LineProgram;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 
 /**
  * A program that calls one client's public API, and knows no scenario. It reads one JSON command a line, prints events and gaps as JSON
@@ -114,10 +114,9 @@ final class Driver implements AutoCloseable {
     }
 
     private JsonObject await(Predicate<JsonObject> wanted) {
-        Awaitility.await()
+        Waiting.await()
                 .dontCatchUncaughtExceptions()
                 .pollInterval(Duration.ofMillis(30))
-                .atMost(Duration.ofSeconds(90))
                 .untilAsserted(() -> assertTrue(printed().stream().anyMatch(wanted), () -> "printed " + lines()));
         return printed().stream().filter(wanted).findFirst().orElseThrow();
     }

@@ -16,6 +16,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.Worker;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -33,7 +34,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.awaitility.Awaitility;
 
 /** Runs the commands of a {@link Driver} with the Java client's public API. Knows no scenario, and checks nothing. */
 public final class JavaDriver {
@@ -213,10 +213,7 @@ public final class JavaDriver {
     private void waitAtGate() {
         String gate = command.getString("gate");
         if (gate != null && !Files.exists(Path.of(gate))) {
-            Awaitility.await()
-                    .pollInterval(Duration.ofMillis(20))
-                    .atMost(Duration.ofMinutes(5))
-                    .until(() -> Files.exists(Path.of(gate)));
+            Waiting.await().pollInterval(Duration.ofMillis(20)).until(() -> Files.exists(Path.of(gate)));
         }
     }
 }

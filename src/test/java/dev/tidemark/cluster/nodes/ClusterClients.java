@@ -13,14 +13,12 @@ import dev.tidemark.support.load.Seen;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.http.HttpRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 
 /** Producers, subscribers and a group's worker, each through any node of a cluster. */
 final class ClusterClients implements AutoCloseable {
@@ -124,7 +122,7 @@ final class ClusterClients implements AutoCloseable {
                 .map(Seen::id)
                 .collect(Collectors.toSet());
         assertTrue(jobs.size() > 10, jobs::toString);
-        Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertEquals(jobs, delivered));
+        Waiting.await().untilAsserted(() -> assertEquals(jobs, delivered));
         assertEquals(Set.of(), deliveredAfterAck);
         assertEquals(0, cluster.api().get(GROUP).json().getInteger("missed"));
     }

@@ -2,6 +2,7 @@ package dev.tidemark.cluster.nodes;
 
 import dev.tidemark.archive.Trees;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.cluster.ClusterMarks;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -143,21 +144,21 @@ final class ClusterHarness implements AutoCloseable {
             case NODE_KILLED, DISK_WIPED -> node.process().kill();
             case NODE_PAUSED -> {
                 Signals.send("STOP", node.process().pid());
-                Thread.sleep(PAUSE_MS);
+                Waiting.ms(PAUSE_MS);
             }
             case NODE_CUT -> {
                 NodeNetwork.cut(node.place());
-                Thread.sleep(PAUSE_MS);
+                Waiting.ms(PAUSE_MS);
             }
             case NODE_STOPPED -> {
-                Thread.sleep(STEADY_MS);
+                Waiting.ms(STEADY_MS);
                 cluster.stop(node, ledger);
             }
             case REDIS_KILLED ->
                 cluster.killRedis(streams.get(random.nextInt(STREAMS)).name());
             case TIER_AWAY -> {
                 cluster.takeTier();
-                Thread.sleep(TIER_AWAY_MS);
+                Waiting.ms(TIER_AWAY_MS);
                 awaitAppends();
                 cluster.returnTier();
             }

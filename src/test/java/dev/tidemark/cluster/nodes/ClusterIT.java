@@ -2,6 +2,7 @@ package dev.tidemark.cluster.nodes;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.NodeNetwork;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClusterIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 0);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final String ONLY = System.getProperty("tidemark.fault", "");
 
     /** Rounds on one cluster, unless one goes wrong; then the next begins, with the other kind of Redis. */

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -20,7 +21,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,7 +98,7 @@ class ClusterInitIT {
         Api.Answer imported =
                 api.append("imported", "application/vnd.tidemark.events+ndjson", old.getBytes(StandardCharsets.UTF_8));
         assertEquals(201, imported.status(), imported::text);
-        Awaitility.await()
+        Waiting.await()
                 .until(() ->
                         api.events(Api.stream("window") + "/events?view=sealed").size() == 1);
     }

@@ -8,6 +8,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -19,21 +20,19 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of six shards is backed up under load, and restored as one of seven. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ClusterRestoreIT {
     private static final int SHARDS = 7;
 
@@ -49,7 +48,7 @@ class ClusterRestoreIT {
     private static JsonObject group;
 
     @BeforeAll
-    @Timeout(300)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     static void backUp() throws Exception {
         NodeNetwork network = NodeNetwork.ofLoopback();
         try (LocalCluster cluster = new LocalCluster(
@@ -79,8 +78,7 @@ class ClusterRestoreIT {
 
     /** As the manual says, a run that meets a moving shard is repeated. */
     private static void backUp(Api api) {
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        Waiting.await()
                 .until(() -> Command.against(
                                         api.url(),
                                         "backup",

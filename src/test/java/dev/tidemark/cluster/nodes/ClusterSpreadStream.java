@@ -1,6 +1,7 @@
 package dev.tidemark.cluster.nodes;
 
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.load.Ledger;
@@ -82,7 +83,7 @@ final class ClusterSpreadStream implements AutoCloseable {
     /** Notes a moment while producers write. {@link #settle} checks that no later event is hidden below one that is acknowledged by now. */
     void markOrder() throws InterruptedException {
         long[] acked = writers.stream().mapToLong(ProducerWriter::acked).toArray();
-        Thread.sleep(ORDER_MS);
+        Waiting.ms(ORDER_MS);
         // The next request of each may have been sent already.
         long[] later =
                 writers.stream().mapToLong(writer -> writer.acked() + BATCH_MAX).toArray();

@@ -9,6 +9,7 @@ import dev.tidemark.remote.Shards;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Prometheus;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
@@ -26,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -67,8 +67,7 @@ class ClusterStatusIT {
     }
 
     private static JsonObject awaitStatus(String part) {
-        return Awaitility.await(part)
-                .atMost(Duration.ofSeconds(60))
+        return Waiting.await(part)
                 .pollInterval(Duration.ofMillis(300))
                 .until(
                         () -> asked.get("/v1/cluster").json(),
@@ -76,7 +75,7 @@ class ClusterStatusIT {
     }
 
     private static void assertShows(String... patterns) {
-        Awaitility.await().atMost(Duration.ofSeconds(40)).untilAsserted(() -> {
+        Waiting.await().untilAsserted(() -> {
             String text = run("status").succeeded().text();
             for (String pattern : patterns) {
                 assertTrue(Pattern.compile(pattern).matcher(text).find(), pattern + " in:\n" + text);

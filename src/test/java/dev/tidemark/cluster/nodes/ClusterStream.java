@@ -1,5 +1,6 @@
 package dev.tidemark.cluster.nodes;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.load.Ledger;
@@ -89,7 +90,7 @@ final class ClusterStream implements AutoCloseable {
             if ((answer.status() != 503 && !lacksMembers) || System.nanoTime() > untilNs) {
                 throw new AssertionError("the whole of " + name + ": " + answer.status() + " " + answer.text());
             }
-            Thread.sleep(50);
+            Waiting.ms(50);
         }
     }
 

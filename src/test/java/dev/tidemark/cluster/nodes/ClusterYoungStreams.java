@@ -2,6 +2,7 @@ package dev.tidemark.cluster.nodes;
 
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterMarks;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -25,7 +26,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 
 /**
  * The short streams of {@link ClusterHarness}, for nodes with a shared queue. The busy streams soon get folders, and their subscribers keep
@@ -44,7 +44,6 @@ final class ClusterYoungStreams implements AutoCloseable {
     private static final int REQUESTS = 3;
     private static final int PAUSE_MS = 400;
     private static final int ANSWER_MS_MAX = 2_000;
-    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
     private final LocalCluster cluster;
     private final ClusterMarks marks;
@@ -60,8 +59,7 @@ final class ClusterYoungStreams implements AutoCloseable {
         this.cluster = cluster;
         this.marks = marks;
         if (WANTED) {
-            Awaitility.await("the tier has the shared queue of each shard")
-                    .atMost(WAIT_MAX)
+            Waiting.await("the tier has the shared queue of each shard")
                     .ignoreExceptions()
                     .until(() -> queuesInTier() == LocalCluster.SHARDS);
             for (int i = 0; i < FIRST_SETS; i++) {
@@ -109,8 +107,7 @@ final class ClusterYoungStreams implements AutoCloseable {
         if (WANTED) {
             int count = all().size();
             Set<String> awake = new HashSet<>();
-            Awaitility.await(count + " streams are idle, which needs a short TIDEMARK_MEMORY_IDLE_AFTER")
-                    .atMost(WAIT_MAX)
+            Waiting.await(count + " streams are idle, which needs a short TIDEMARK_MEMORY_IDLE_AFTER")
                     .pollInterval(Duration.ofMillis(400))
                     .pollInSameThread()
                     .until(
@@ -203,7 +200,7 @@ final class ClusterYoungStreams implements AutoCloseable {
         /** So few requests that the stream never moves to a folder. */
         long write() throws InterruptedException {
             for (int count = 1; count <= REQUESTS; count++) {
-                Thread.sleep(count == 1 ? 0 : PAUSE_MS);
+                Waiting.interruptibly(count == 1 ? 0 : PAUSE_MS);
                 writer.send(writer.acked(), count);
             }
             client.drop();

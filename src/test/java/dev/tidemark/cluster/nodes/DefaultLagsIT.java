@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,8 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stops, losses and take-overs of a cluster with the default lags of fold and tier. Short lags would hide that only Redis has something. */
 class DefaultLagsIT {
-    private static final ConditionFactory SOON =
-            Awaitility.await().atMost(Duration.ofMinutes(1)).ignoreExceptions();
+    private static final ConditionFactory SOON = Waiting.await().ignoreExceptions();
 
     @TempDir
     Path dir;

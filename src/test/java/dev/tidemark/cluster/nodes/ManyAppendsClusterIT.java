@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -20,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -60,8 +60,7 @@ class ManyAppendsClusterIT {
 
     /** Sends a request to any node until all of it is stored. */
     private static Api.Answer store(String producer, int epoch, List<String> lines) {
-        return Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        return Waiting.await()
                 .pollDelay(Duration.ZERO)
                 .until(
                         () -> {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Trees;
 import dev.tidemark.support.Command;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.cluster.ClusterRedis;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** "Replace a node" of the manual, for each of three nodes under load. */
-@Timeout(400)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class ReplaceNodesIT {
     @TempDir
     Path dir;

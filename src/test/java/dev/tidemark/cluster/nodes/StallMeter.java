@@ -1,5 +1,7 @@
 package dev.tidemark.cluster.nodes;
 
+import dev.tidemark.support.Waiting;
+
 /** Measures how late a timer of 10 ms fires. If that is long, the machine stood still, not the server on it. */
 final class StallMeter implements AutoCloseable {
     private static final long TICK_NS = 10_000_000;
@@ -16,7 +18,7 @@ final class StallMeter implements AutoCloseable {
         try {
             while (true) {
                 long dueNs = System.nanoTime() + TICK_NS;
-                Thread.sleep(TICK_NS / 1_000_000);
+                Waiting.interruptibly(TICK_NS / 1_000_000);
                 lateNsMax = Math.max(lateNsMax, System.nanoTime() - dueNs);
             }
         } catch (InterruptedException closed) {

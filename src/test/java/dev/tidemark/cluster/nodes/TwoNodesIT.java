@@ -43,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -222,7 +221,7 @@ class TwoNodesIT {
             }
         });
         try {
-            return message.get(10, TimeUnit.SECONDS);
+            return message.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         } finally {
             socket.abort();
         }
@@ -252,7 +251,7 @@ class TwoNodesIT {
         assertTrue(redis.ask("DEL", "{tidemark}:cluster", "{tidemark}:owner")
                 .toString()
                 .contains("2"));
-        Awaitility.await().until(() -> redis.ask("MGET", "{tidemark}:cluster", "{tidemark}:owner"), identity::equals);
+        Waiting.await().until(() -> redis.ask("MGET", "{tidemark}:cluster", "{tidemark}:owner"), identity::equals);
     }
 
     @Test
@@ -348,7 +347,7 @@ class TwoNodesIT {
                 other = first;
                 stopped.get();
                 for (Future<Integer> code : closeCodes) {
-                    assertEquals(4000, code.get(10, TimeUnit.SECONDS));
+                    assertEquals(4000, code.get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
                 }
                 assertEquals(2, send(200, to(first, "/metrics")).split("# TYPE tidemark_streams ", -1).length);
                 join();
@@ -357,9 +356,9 @@ class TwoNodesIT {
             running = false;
             for (int i = 0; i < clients.size(); i += 3) {
                 assertEquals(
-                        clients.get(i).get(20, TimeUnit.SECONDS),
-                        clients.get(i + 1).get(20, TimeUnit.SECONDS));
-                assertTrue(clients.get(i + 2).get(20, TimeUnit.SECONDS) > 0);
+                        clients.get(i).get(Waiting.DEADLINE_S, TimeUnit.SECONDS),
+                        clients.get(i + 1).get(Waiting.DEADLINE_S, TimeUnit.SECONDS));
+                assertTrue(clients.get(i + 2).get(Waiting.DEADLINE_S, TimeUnit.SECONDS) > 0);
             }
         } finally {
             threads.shutdownNow();

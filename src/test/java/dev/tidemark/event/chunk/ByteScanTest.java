@@ -2,6 +2,7 @@ package dev.tidemark.event.chunk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Seed;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -56,7 +57,7 @@ class ByteScanTest {
 
     @Test
     void bytesOfEveryKindAreJudgedAsOneByOne() {
-        long seed = Long.getLong("tidemark.seed", System.nanoTime());
+        long seed = Seed.value();
         System.out.println("seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
         for (int round = 0; round < 20_000; round++) {

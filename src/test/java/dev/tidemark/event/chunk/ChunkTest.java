@@ -13,6 +13,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,7 +71,7 @@ class ChunkTest {
 
     @Test
     void viewsStayAsTheyWereWhileTheBuilderGrows() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         ChunkBuilder builder = new ChunkBuilder(GENERATION, 0, 1, 1);
         List<Event> model = new ArrayList<>();

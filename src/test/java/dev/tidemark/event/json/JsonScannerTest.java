@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Limits;
+import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Random;
@@ -203,7 +204,7 @@ class JsonScannerTest {
     @Tag("R24")
     @Tag("R26")
     void agreesWithTheOracleOnRandomMutations() {
-        long seed = Long.getLong("seed", 20_260_101L);
+        long seed = Seed.or(20_260_101L);
         Random random = new Random(seed);
         RandomJson json = new RandomJson(random);
         int accepted = 0;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -158,10 +158,7 @@ class BacklogIT {
             }
             Files.delete(archive);
             Files.move(away, archive);
-            Awaitility.await("all is folded")
-                    .pollInterval(Duration.ofMillis(250))
-                    .atMost(Duration.ofMinutes(3))
-                    .until(() -> isFolded(api));
+            Waiting.await("all is folded").pollInterval(Duration.ofMillis(250)).until(() -> isFolded(api));
             System.out.printf("folded after %d ms%n", (System.nanoTime() - start) / 1_000_000);
             assertAllThere(api);
             assertTrue(server.process().isAlive());

@@ -7,13 +7,13 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.durability.StraceLog.Call;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,8 +65,7 @@ class FoldForceIT {
             assertEquals(ServerProcess.TERMINATED, server.terminate());
             archive = server.data().toRealPath().resolve("archive");
         }
-        Awaitility.await("end of the trace")
-                .atMost(Duration.ofSeconds(20))
+        Waiting.await("end of the trace")
                 .until(() -> Files.readString(trace, StandardCharsets.ISO_8859_1)
                         .contains("+++ exited with " + ServerProcess.TERMINATED));
         List<Path> files = rollFiles(archive);

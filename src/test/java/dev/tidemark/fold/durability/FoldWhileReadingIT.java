@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ResumingFollower;
 import dev.tidemark.support.load.Seen;
@@ -35,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("T17")
 class FoldWhileReadingIT {
     private static final int SECONDS = Integer.getInteger("tidemark.seconds", 4);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final int FOLDS_MIN = 30;
     private static final int ANSWERS_MIN = 5;
     private static final String STREAM = "busy";
@@ -134,7 +136,7 @@ class FoldWhileReadingIT {
         long beganNs = System.nanoTime();
         long elapsedS = 0;
         while (elapsedS < SECONDS || (!isEnough(readers) && failure.get() == null && elapsedS < SECONDS + 60)) {
-            Thread.sleep(100);
+            Waiting.ms(100);
             elapsedS = (System.nanoTime() - beganNs) / 1_000_000_000L;
         }
     }
@@ -147,7 +149,7 @@ class FoldWhileReadingIT {
         Api.Answer folded = api.fold(STREAM);
         assertEquals(200, folded.status(), folded::text);
         folds.incrementAndGet();
-        Thread.sleep(10);
+        Waiting.ms(10);
     }
 
     /** How many events of each writer are acknowledged now. */

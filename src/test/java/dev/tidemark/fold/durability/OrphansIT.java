@@ -2,9 +2,10 @@ package dev.tidemark.fold.durability;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,9 +68,8 @@ class OrphansIT {
         }
         try (ServerProcess server = ServerProcess.start(data, LAZY);
                 PlainRedis redis = PlainRedis.ofChild(data)) {
-            Awaitility.await("all is folded")
+            Waiting.await("all is folded")
                     .pollInterval(Duration.ofMillis(100))
-                    .atMost(Duration.ofSeconds(60))
                     .until(() -> IntStream.range(0, STREAMS)
                             .allMatch(i -> copiedSeam(redis, name(i)).equals(last.get(i))));
             for (int i = 0; i < STREAMS; i++) {
@@ -99,9 +98,8 @@ class OrphansIT {
         try (ServerProcess server = ServerProcess.start(data, soonIdle);
                 PlainRedis redis = PlainRedis.ofChild(data)) {
             String key = redis.texts("KEYS", "tidemark:{idle#*").get(0);
-            Awaitility.await("trimmed by age")
+            Waiting.await("trimmed by age")
                     .pollInterval(Duration.ofMillis(100))
-                    .atMost(Duration.ofSeconds(30))
                     .until(() -> redis.text("XLEN", key).equals("0"));
             assertEquals(numbers(1, 10), server.api().payloads(Api.stream("idle") + "/tail?n=100"));
             assertEquals(201, server.api().append("idle", numbers(11, 11)).status());
@@ -131,7 +129,7 @@ class OrphansIT {
                 highest = last.compareTo(highest) > 0 ? last : highest;
             }
             long ms = (System.nanoTime() - start) / 1_000_000;
-            assertTrue(ms < 10_000, "500 of them took " + ms + " ms");
+            Speed.expect("500 acknowledgements", ms, 10_000);
             assertFalse(api.watermark("acked").compareTo(highest) < 0);
             assertEquals(
                     500,

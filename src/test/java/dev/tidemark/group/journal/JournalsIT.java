@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -17,22 +18,19 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journals of groups go wherever their streams go: into backups, through the tier, and into a cluster. They never count as streams. */
 class JournalsIT {
-    private static final ConditionFactory SOON =
-            Awaitility.await().atMost(Duration.ofMinutes(1)).ignoreException(UncheckedIOException.class);
+    private static final ConditionFactory SOON = Waiting.await().ignoreException(UncheckedIOException.class);
 
     @TempDir
     Path dir;

@@ -8,18 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,9 +59,7 @@ class DurableGapsIT {
             List.of("victim;", "after;", "last;")
                     .forEach(text -> stream.post(TEXT, text).expect(204));
             assertEquals(200, server.api().fold("damaged").status());
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(60))
-                    .until(() -> server.api().seam("damaged").getLong("live_events") <= 1);
+            Waiting.await().until(() -> server.api().seam("damaged").getLong("live_events") <= 1);
             server.terminate();
         }
         RollFileBytes.flip(RollFileBytes.all(dir).get(0), "victim;");
@@ -98,8 +95,7 @@ class DurableGapsIT {
             Reply atEnd = stream.get("offset=" + resume).expect(200);
             assertTrue(atEnd.isUpToDate());
             for (int wakes = 0; wakes < 2; wakes++) {
-                Awaitility.await()
-                        .atMost(Duration.ofSeconds(40))
+                Waiting.await()
                         .until(() -> Api.figure(server.api().get("/metrics").text(), "tidemark_streams_idle") == 2);
                 assertEquals(
                         atEnd.offset(),

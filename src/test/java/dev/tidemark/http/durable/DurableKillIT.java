@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
@@ -15,7 +16,6 @@ import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
@@ -27,14 +27,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a server, or a stream's owner, under a producer and both kinds of live readers. Each byte comes once. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class DurableKillIT {
     private static final String NAME = "killed/a";
     private static final int APPENDS_BETWEEN_KILLS = 30;
@@ -63,7 +62,7 @@ class DurableKillIT {
             } catch (CompletionException unreachable) {
                 // The next attempt finds another server, or this one again.
             }
-            Thread.sleep(50);
+            Waiting.interruptibly(50);
         }
     }
 
@@ -80,7 +79,7 @@ class DurableKillIT {
             assertEquals(last, reply.isClosed());
             written.append(text);
             acknowledged.incrementAndGet();
-            Thread.sleep(10);
+            Waiting.interruptibly(10);
         }
         return written.toString();
     }
@@ -125,7 +124,7 @@ class DurableKillIT {
             } catch (CompletionException | UncheckedIOException broken) {
                 // Only data with its control event counts.
             }
-            Thread.sleep(50);
+            Waiting.interruptibly(50);
         }
         return got.toString();
     }
@@ -150,9 +149,7 @@ class DurableKillIT {
 
     private void awaitAppends(Future<String> producer) {
         int wanted = acknowledged.get() + APPENDS_BETWEEN_KILLS;
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(90))
-                .until(() -> acknowledged.get() >= wanted || producer.isDone());
+        Waiting.await().until(() -> acknowledged.get() >= wanted || producer.isDone());
     }
 
     @Test

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.client.DurableAt;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,9 +65,7 @@ class DurableRightsIT {
             polling.join().expect(401);
             long beganNs = System.nanoTime();
             assertTrue(events.body().noneMatch(line -> line.contains("streamClosed")));
-            assertTrue(
-                    Duration.ofNanos(System.nanoTime() - beganNs).toSeconds() < 30,
-                    "it ends before its minute is over");
+            Speed.expectSince("the end of the revoked read", beganNs, 30_000);
             stream.send("DELETE", "", "", manager).expect(204);
         }
     }

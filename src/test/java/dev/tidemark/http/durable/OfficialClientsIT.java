@@ -3,6 +3,7 @@ package dev.tidemark.http.durable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import java.nio.file.Path;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The protocol's own client and transports, unchanged from npm. The cases are in {@code src/test/npm/durable/clients.js}. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class OfficialClientsIT {
     @Test
     void theyWriteAndResume(@TempDir Path dir) throws Exception {

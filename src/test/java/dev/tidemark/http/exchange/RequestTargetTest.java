@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
@@ -29,7 +30,7 @@ class RequestTargetTest {
 
     @Test
     void decodingIsTheInverseOfEncodingAndHappensOnce() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int round = 0; round < 2_000; round++) {
             StringBuilder name = new StringBuilder();

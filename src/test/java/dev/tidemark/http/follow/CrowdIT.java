@@ -46,10 +46,10 @@ class CrowdIT {
             }
             Crowd.Member stalled = crowd.join("s", "", Crowd.Pace.STALLED);
             Crowd.Member slow = crowd.join("s", "", Crowd.Pace.SLOW);
-            crowd.await("hello", 60, fast, Crowd.Member::greeted);
+            crowd.await("hello", fast, Crowd.Member::greeted);
             long events = load(api, crowd);
             long last = events - 1;
-            crowd.await("the last event", 60, fast, member -> member.last() == last);
+            crowd.await("the last event", fast, member -> member.last() == last);
             for (Crowd.Member member : fast) {
                 assertEquals(events, member.events(), member::toString);
                 assertEquals(0, member.wrong(), member::toString);
@@ -79,7 +79,7 @@ class CrowdIT {
             }
             slow.pace(Crowd.Pace.FAST);
             stalled.pace(Crowd.Pace.FAST);
-            crowd.await("the last event", 60, List.of(slow, stalled), member -> member.last() == last);
+            crowd.await("the last event", List.of(slow, stalled), member -> member.last() == last);
             for (Crowd.Member member : List.of(slow, stalled)) {
                 assertEquals(events, member.events(), member::toString);
                 assertEquals(0, member.wrong(), member::toString);

@@ -9,6 +9,8 @@ import dev.tidemark.client.Subscription;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -43,7 +44,7 @@ class CutResumeIT {
     /** So many of the cuts are in the replay at least, and as many when it is live. */
     private static final int CUTS_EACH = CUTS * 2 / 5;
 
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -176,7 +177,7 @@ class CutResumeIT {
 
     @Test
     @Order(1)
-    @Timeout(600)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     void cutsAtRandomMomentsLoseNothingAndRepeatNothing() throws Exception {
         System.out.println("seed " + SEED);
         SERVER.api().put("cut", "{\"live_max_events\":2000}");
@@ -204,7 +205,7 @@ class CutResumeIT {
 
     private static void until(Numbers numbers, Cut cut, java.util.function.BooleanSupplier reached)
             throws InterruptedException {
-        long untilNs = System.nanoTime() + 120_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (!reached.getAsBoolean()) {
             numbers.check();
             if (cut.failure.get() != null) {
@@ -214,7 +215,7 @@ class CutResumeIT {
             if (System.nanoTime() > untilNs) {
                 throw new AssertionError(cut.name + " stands at " + cut.next + " after " + cut.proxy.cuts() + " cuts");
             }
-            TimeUnit.MILLISECONDS.sleep(10);
+            Waiting.interruptibly(10);
         }
     }
 
@@ -244,7 +245,7 @@ class CutResumeIT {
 
     @Test
     @Order(2)
-    @Timeout(120)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     void behindAPositionThatNeverWasAnEntryComesTheNextGreaterOne() throws Exception {
         List<String> ids = ids();
         List<Integer> jumps = new ArrayList<>();
@@ -274,7 +275,7 @@ class CutResumeIT {
 
     @Test
     @Order(3)
-    @Timeout(60)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     void behindTheFirstComesTheSecondAndBehindTheLastWhatIsAppendedNext() throws Exception {
         List<JsonObject> events = SERVER.api().events(Api.stream("cut") + "/events");
         List<String> ids = Api.ids(events);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.http.FakeStream;
+import dev.tidemark.support.Seed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -70,7 +71,7 @@ class EncodingCacheTest {
     @Test
     @Tag("R18")
     void compressedMessagesInflateToThePlainOnesWhateverCameBefore() throws DataFormatException {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         FakeStream all = new FakeStream("all", 1).withNumbers(50, 300);
         for (int size : List.of(1, 40, 4_000, 4_096, 5_000, 70_000, 1 << 20)) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,7 +55,7 @@ class QuietStreamsIT {
             for (int i = 0; i < STREAMS; i++) {
                 members.add(crowd.join("quiet-" + i, "", Crowd.Pace.FAST));
             }
-            crowd.await("hello", 30, members, Crowd.Member::greeted);
+            crowd.await("hello", members, Crowd.Member::greeted);
             Latencies with = latencies(api);
             comeAndGo(crowd, api);
             Waiting.ms(1_000L * IDLE_SECONDS);
@@ -72,13 +72,13 @@ class QuietStreamsIT {
                 assertEquals(
                         201, api.append("quiet-" + i, List.of(Crowd.payload(1))).status());
             }
-            crowd.await("the next event", 20, members, member -> member.last() == 1);
+            crowd.await("the next event", members, member -> member.last() == 1);
             for (Crowd.Member member : members) {
                 assertEquals(1, member.events(), member::toString);
             }
             if (FULL) {
-                assertTrue(idle.appendMs() < 2 * without.appendMs() + 2, idle + " against " + without);
-                assertTrue(idle.tailMs() < 2 * without.tailMs() + 2, idle + " against " + without);
+                Speed.expect("an append", idle.appendMs(), 2 * without.appendMs() + 2);
+                Speed.expect("a tail", idle.tailMs(), 2 * without.tailMs() + 2);
             }
             server.assertCleanLog();
         }
@@ -90,13 +90,13 @@ class QuietStreamsIT {
                 ServerProcess.start(dir, Map.of("TIDEMARK_MEMORY_IDLE_AFTER", "1s", "TIDEMARK_FOLD_MAX_LAG", "1s"))) {
             Api api = server.api();
             assertEquals(201, api.append("rests", List.of("1", "2", "3")).status());
-            Awaitility.await("a tail from the archive")
+            Waiting.await("a tail from the archive")
                     .pollInterval(Duration.ofSeconds(2))
                     .until(() -> {
                         assertEquals(List.of("2", "3"), api.payloads("/v1/streams/rests/tail?n=2"));
                         return archived(api) > 0;
                     });
-            Awaitility.await("a tail from memory").until(() -> {
+            Waiting.await("a tail from memory").until(() -> {
                 double before = archived(api);
                 assertEquals(List.of("2", "3"), api.payloads("/v1/streams/rests/tail?n=2"));
                 return archived(api) == before;
@@ -121,11 +121,11 @@ class QuietStreamsIT {
                 some.add(crowd.join("quiet-" + (done + i) % STREAMS, "tail=1", Crowd.Pace.FAST));
             }
             if (done % 100 == 0) {
-                crowd.await("an event", 20, some, member -> member.events() == 1);
+                crowd.await("an event", some, member -> member.events() == 1);
             }
             some.forEach(Crowd.Member::leave);
         }
-        long untilNs = System.nanoTime() + 20_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (subscribers(api) != STREAMS) {
             assertTrue(System.nanoTime() < untilNs, "subscribers " + subscribers(api));
             Waiting.ms(100);

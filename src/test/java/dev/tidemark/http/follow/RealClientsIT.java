@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.client.Api;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients that nobody here wrote, over a restart of the server: each gets each event once. */
 @Tag("clients")
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class RealClientsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -87,7 +88,7 @@ class RealClientsIT {
             first.say("what?");
             first.await("the answer to rubbish", program -> has(program, "error"));
             append("by wscat", 5, 7);
-            Thread.sleep(500);
+            Waiting.ms(500);
             assertEquals(numbers(2, 5), first.numbers(), "paused");
             first.say("{\"type\":\"resume\"}");
             first.awaitNumbers(numbers(2, 7));

@@ -57,7 +57,7 @@ class SlowSubscribersIT {
             for (int i = 0; i < NORMAL; i++) {
                 normal.add(crowd.join("s", "", Crowd.Pace.FAST));
             }
-            crowd.await("hello", 30, normal, Crowd.Member::greeted);
+            crowd.await("hello", normal, Crowd.Member::greeted);
             double waitingMax = 0;
             long rssBefore = 0;
             for (long number = 0; number < events; number += BATCH) {
@@ -71,7 +71,7 @@ class SlowSubscribersIT {
                     rssBefore = number <= events / 4 ? rssBytes(server) : rssBefore;
                 }
             }
-            crowd.await("all events", 60, normal, member -> member.events() == events);
+            crowd.await("all events", normal, member -> member.events() == events);
             for (Crowd.Member member : normal) {
                 assertEquals(0, member.wrong(), member::toString);
             }
@@ -90,15 +90,15 @@ class SlowSubscribersIT {
 
             List<Crowd.Member> late = List.of(stalled, skipping, closed);
             late.forEach(member -> member.pace(Crowd.Pace.FAST));
-            crowd.await("what it was told", 60, List.of(skipping), member -> member.skipped() > 0);
+            crowd.await("what it was told", List.of(skipping), member -> member.skipped() > 0);
             byte[] next = Follower.utf8(Crowd.payload(events));
             assertEquals(201, api.append("s", "application/json", next).status());
-            crowd.await("the next event", 60, List.of(stalled, skipping), member -> member.last() == events);
+            crowd.await("the next event", List.of(stalled, skipping), member -> member.last() == events);
             assertEquals(events + 1, stalled.events(), stalled::toString);
             assertEquals(0, stalled.wrong(), stalled::toString);
             assertTrue(stalled.fellBehind() > 0, "it is told: " + stalled);
             assertTrue(skipping.events() < events && skipping.wrong() == skipping.skipped(), skipping::toString);
-            crowd.await("the end", 10, List.of(closed), Crowd.Member::gone);
+            crowd.await("the end", List.of(closed), Crowd.Member::gone);
             assertTrue(closed.closeCode() == 4001 || closed.closeCode() == 0, closed::toString);
             assertTrue(closed.events() < events && closed.wrong() == 0, closed::toString);
             server.assertCleanLog();
@@ -119,7 +119,7 @@ class SlowSubscribersIT {
             }
             Crowd.Member slow = crowd.join("s", "after=earliest", Crowd.Pace.SLOW);
             Crowd.Member live = crowd.join("s", "", Crowd.Pace.FAST);
-            crowd.await("hello", 30, List.of(live), Crowd.Member::greeted);
+            crowd.await("hello", List.of(live), Crowd.Member::greeted);
             long next = BACKLOG;
             double waitingMax = 0;
             for (int second = 0; second < SECONDS_SLOW; second++) {
@@ -133,11 +133,11 @@ class SlowSubscribersIT {
                 waitingMax = Math.max(waitingMax, waiting(api));
             }
             long last = next - 1;
-            crowd.await("the last event", 30, List.of(live), member -> member.last() == last);
+            crowd.await("the last event", List.of(live), member -> member.last() == last);
             assertTrue(slow.events() <= SECONDS_SLOW + 2, slow::toString);
             assertTrue(waitingMax > 0 && waitingMax <= WAITING_BYTES_MAX, "waiting " + waitingMax);
             slow.pace(Crowd.Pace.FAST);
-            crowd.await("the last event", 60, List.of(slow), member -> member.last() == last);
+            crowd.await("the last event", List.of(slow), member -> member.last() == last);
             assertEquals(next, slow.events(), slow::toString);
             assertEquals(0, slow.wrong(), slow::toString);
             server.assertCleanLog();

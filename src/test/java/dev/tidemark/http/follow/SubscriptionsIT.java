@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.http.RawClient;
 import dev.tidemark.http.RawWebSocket;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
@@ -287,7 +288,7 @@ class SubscriptionsIT {
             int seen = 0;
             boolean complained = false;
             while (seen < 500 || !complained) {
-                String text = messages.poll(20, TimeUnit.SECONDS);
+                String text = messages.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS);
                 JsonObject message = new JsonObject(Objects.requireNonNull(text));
                 complained |= message.getString("type").equals("error");
                 if (message.getString("type").equals("event")) {
@@ -298,7 +299,7 @@ class SubscriptionsIT {
                 }
             }
         } finally {
-            vertx.close().toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
+            vertx.close().toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         }
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
@@ -16,11 +17,9 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumer groups through the node that doesn't own their stream. The last case kills the owner. */
-@Timeout(180)
+@Timeout(Waiting.TEST_DEADLINE_S)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class GroupNodesIT {
     @TempDir
@@ -56,8 +55,7 @@ class GroupNodesIT {
             NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
         }
         NODES.forEach(ServerProcess::awaitReady);
-        Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
+        Waiting.await()
                 .until(() -> NODES.stream()
                         .map(node -> node.api().get("/metrics").text())
                         .allMatch(metrics -> Api.figure(metrics, "tidemark_cluster_shards") == 1

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.Settle;
+import dev.tidemark.support.Seed;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
@@ -17,7 +18,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class GroupRequestTest {
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final List<String> BODIES = List.of(
             "{'consumer':'a','max':10,'wait':'20s','ack':['EVT0TBQqnoxPUm','17-4']}",
             "{'consumer':'a','ids':['EVT0TBQqnoxPUm'],'delay':'5m'}",

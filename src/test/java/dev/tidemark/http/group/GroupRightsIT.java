@@ -8,6 +8,7 @@ import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The rights and the limits of consumers. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class GroupRightsIT {
     private static final List<String> JOBS = List.of("jobs/");
     private static final Rights CONSUME = new Rights(List.of(), List.of(), JOBS, false, false);

@@ -18,6 +18,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
@@ -26,14 +27,12 @@ import io.vertx.core.json.JsonObject;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Consumer groups over HTTP and WebSocket, on a single server. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class GroupRoutesIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -175,7 +174,7 @@ class GroupRoutesIT {
         List<JsonObject> first = group.take("a", 3, "0s");
         assertEquals(3, group.settle("ack", "a", first, "").getInteger("count"));
         long laterMs = first.get(2).getLong("at") + 1;
-        Awaitility.await().until(() -> System.currentTimeMillis() > laterMs);
+        Waiting.await().until(() -> System.currentTimeMillis() > laterMs);
         group.append(3, 5);
         String ofRedis =
                 EventId.parseOrNull(first.get(0).getString("id")).position().entryId();
@@ -402,7 +401,7 @@ class GroupRoutesIT {
             assertTrue(producer.ask("XADD", "orders", "5-0", "order", "18").contains("5-0"));
             List<JsonObject> gaps = new ArrayList<>();
             List<JsonObject> anew = new ArrayList<>();
-            Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> {
+            Waiting.await().until(() -> {
                 Api.Answer answer = group.post("take", "{'consumer':'a','wait':'1s'}");
                 if (answer.status() == 200) {
                     gaps.addAll(objects(answer.json(), "gaps"));
@@ -439,7 +438,7 @@ class GroupRoutesIT {
         assertEquals(201, bySocket.put(start + "}").status());
         assertEquals(201, stops.put(start + ",'on_gap':'stop'}").status());
         assertEquals(200, api().put("pruned", "{\"archive_max_age\":\"2h\"}").status());
-        Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> {
+        Waiting.await().until(() -> {
             assertEquals(200, api().fold("pruned").status());
             JsonObject seam = api().seam("pruned");
             return seam.getString("tail").equals(seam.getString("earliest"));
@@ -609,7 +608,7 @@ class GroupRoutesIT {
                 "untried",
                 expect(400, group.post("release", "{'consumer':'b','ids':[],'untried':1}"))
                         .getString("parameter"));
-        Awaitility.await()
+        Waiting.await()
                 .until(() -> api().get("/metrics")
                         .text()
                         .contains("tidemark_group_oldest_pending_seconds{group=\"g\",stream=\"leaving\"}"));

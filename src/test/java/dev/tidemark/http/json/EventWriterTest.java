@@ -8,6 +8,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.http.FakeStream;
 import dev.tidemark.http.follow.EncodingCache;
 import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.support.Seed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.vertx.core.json.JsonArray;
@@ -76,7 +77,7 @@ class EventWriterTest {
     @Test
     @Tag("R18")
     void framesOfEveryLengthHaveTheirHead() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         FakeStream sizes = new FakeStream("sizes", 9);
         for (int size : new int[] {1, 124, 125, 126, 127, 65_400, 65_535, 65_536, 70_000, random.nextInt(200_000)}) {

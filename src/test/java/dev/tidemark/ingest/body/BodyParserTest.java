@@ -12,6 +12,7 @@ import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonOracle;
 import dev.tidemark.event.json.RandomJson;
+import dev.tidemark.support.Seed;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -220,7 +221,7 @@ class BodyParserTest {
     @Test
     @Tag("R20")
     void findsTheSameEventsWhateverTheLineEnds() {
-        long seed = Long.getLong("seed", 20_260_102L);
+        long seed = Seed.or(20_260_102L);
         Random random = new Random(seed);
         RandomJson json = new RandomJson(random);
         for (int round = 0; round < 5_000; round++) {
@@ -244,7 +245,7 @@ class BodyParserTest {
     @Test
     @Tag("R19")
     void refusesABatchExactlyWhenTheOracleRefusesALine() {
-        long seed = Long.getLong("seed", 20_260_103L);
+        long seed = Seed.or(20_260_103L);
         Random random = new Random(seed);
         RandomJson json = new RandomJson(random);
         for (int round = 0; round < 20_000; round++) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.support.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -45,7 +46,7 @@ public class GunzipTest {
 
     @Test
     void givesBackWhatWasPacked() throws IOException {
-        long seed = Long.getLong("seed", 20_260_105L);
+        long seed = Seed.or(20_260_105L);
         Random random = new Random(seed);
         for (int size : new int[] {0, 1, 100, 8191, 8192, 8193, 16_384, 100_000, MAX - 1, MAX}) {
             byte[] plain = new byte[size];

@@ -9,6 +9,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Seeds;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.support.Seed;
 import io.vertx.core.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Bodies for many streams. More of the random ones: {@code -Dtidemark.mutations=200000}. */
 class ManyStreamsParserTest {
     private static final int BODIES = Integer.getInteger("tidemark.mutations", 2_000);
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
     private static final BodyFormat FORMAT = BodyFormat.ofMany("application/vnd.tidemark.events+ndjson");
     private static final List<String> NAMES = List.of("a", "A", "devices/7", "grün", "\"\\", "null", "😀", "a b");
     private static final List<String> PAYLOADS = List.of(

@@ -11,6 +11,7 @@ import dev.tidemark.event.Producer;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -76,7 +77,7 @@ class ProducerHistoryTest {
 
     @Test
     void theOrderOfAddingAndAddingTwiceChangeNothing() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         List<StoredRequest> all = new ArrayList<>();
         for (int seq = 0; seq < 12; seq++) {
             all.add(request("p", 1, seq, NOW + seq));

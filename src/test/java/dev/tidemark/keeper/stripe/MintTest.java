@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,7 @@ class MintTest {
 
     @Test
     void idsRiseWhateverTheClockDoes() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         Mint mint = new Mint(random.nextInt(1024));
         Position last = Position.ZERO;

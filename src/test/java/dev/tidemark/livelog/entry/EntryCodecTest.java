@@ -18,6 +18,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.Scripts;
+import dev.tidemark.support.Seed;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -217,7 +218,7 @@ final class EntryCodecTest {
     @Tag("R25")
     @Tag("R26")
     void randomEventsSurviveByteForByte() {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 2_000; i++) {
             Position id = new Position(EventId.EPOCH_MS + random.nextLong(1L << 41), random.nextLong(1 << 22));
@@ -360,7 +361,7 @@ final class EntryCodecTest {
 
     @Test
     void randomGarbageNeverFails() {
-        long seed = new SplittableRandom().nextLong();
+        long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
         EntryDecoder decoder = new EntryDecoder();
         List<String> names =

@@ -1,7 +1,7 @@
 package dev.tidemark.livelog.process;
 
 import static dev.tidemark.livelog.LiveLogContract.await;
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.DelayProxy;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -21,7 +23,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -143,20 +144,19 @@ class RedisAwayIT {
     private static Figures round(ServerProcess server, String stream, Outage outage) throws Exception {
         try (Follower follower = Follower.of(server.url(), stream, "after=earliest");
                 OfferedLoad load = new OfferedLoad(server.url(), stream, RATE)) {
-            Thread.sleep(3_000);
+            Waiting.ms(3_000);
             long awayNs = System.nanoTime();
             outage.begin();
-            Thread.sleep(SECONDS * 1_000L);
+            Waiting.ms(SECONDS * 1_000L);
             assertEquals(0, Api.figure(server.api().get("/metrics").text(), "tidemark_redis_up"));
             outage.end();
             long backNs = System.nanoTime();
             double againMs = firstAckedMs(load, backNs);
             long againNs = backNs + (long) (againMs * 1e6);
-            Thread.sleep(1_000);
+            Waiting.ms(1_000);
             Set<Long> acked = acked(load.results());
-            Awaitility.await("the subscriber has what is acknowledged")
+            Waiting.await("the subscriber has what is acknowledged")
                     .pollInterval(Duration.ofMillis(20))
-                    .atMost(Duration.ofSeconds(20))
                     .until(() -> numbers(follower).containsAll(acked));
             Set<Long> missed = acked(load.results().stream()
                     .filter(result -> result.answeredNs() <= againNs)
@@ -165,18 +165,17 @@ class RedisAwayIT {
             load.stop();
             List<OfferedLoad.Result> results = load.results();
             double refusedMs = refusals(results, awayNs, backNs);
-            assertTrue(againMs < BACK_MAX.toMillis(), "appends succeed again after " + againMs + " ms");
-            assertTrue(caughtUpMs < BACK_MAX.toMillis(), "the subscriber has all after " + caughtUpMs + " ms");
-            assertTrue(refusedMs < REFUSED_MS_MAX, "the slowest refusal took " + refusedMs + " ms");
+            Speed.expect("the first append", againMs, BACK_MAX.toMillis());
+            Speed.expect("catching up", caughtUpMs, BACK_MAX.toMillis());
+            Speed.expect("the slowest refusal", refusedMs, REFUSED_MS_MAX);
             assertExactlyOnce(server, stream, follower, results);
             return new Figures(refusedMs, againMs, caughtUpMs);
         }
     }
 
     private static double firstAckedMs(OfferedLoad load, long sinceNs) {
-        Awaitility.await("appends succeed again")
+        Waiting.await("appends succeed again")
                 .pollInterval(Duration.ofMillis(5))
-                .atMost(Duration.ofSeconds(30))
                 .until(() ->
                         load.results().stream().anyMatch(result -> result.acked() && result.answeredNs() > sinceNs));
         return load.results().stream()
@@ -217,8 +216,7 @@ class RedisAwayIT {
         Set<Long> acked = acked(results);
         acked.add(-1L);
         List<String> read = Api.ids(server.api().events(Api.stream(stream) + "/events"));
-        Awaitility.await("the subscriber has what a reader has")
-                .atMost(Duration.ofSeconds(10))
+        Waiting.await("the subscriber has what a reader has")
                 .until(() -> follower.ids().size() >= read.size());
         assertEquals(read, follower.ids());
         Api.assertRising(read);

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
@@ -14,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +34,6 @@ class RedisErrorsIT {
             "TIDEMARK_STREAMS_DEFAULTS_LIVE_MAX_EVENTS", "1000",
             "TIDEMARK_STREAMS_DEFAULTS_TAIL_CAPACITY", "100",
             "TIDEMARK_STREAMS_DEFAULTS_CHUNK_MAX_EVENTS", "50");
-    private static final Duration BACK_MAX = Duration.ofSeconds(5);
 
     @TempDir
     static Path dir;
@@ -67,16 +67,14 @@ class RedisErrorsIT {
 
     /** Appends until it succeeds. */
     private void appendInTheEnd(String stream, int from, int to) {
-        Awaitility.await("appends succeed again")
+        Waiting.await("appends succeed again")
                 .pollInterval(Duration.ofMillis(50))
-                .atMost(BACK_MAX)
                 .until(() -> append(stream, from, to).status() == 201);
     }
 
     private void foldAll(String stream, String last) {
-        Awaitility.await("folded")
+        Waiting.await("folded")
                 .pollInterval(Duration.ofMillis(50))
-                .atMost(Duration.ofSeconds(30))
                 .until(() -> server.api().watermark(stream).equals(last));
     }
 
@@ -142,7 +140,7 @@ class RedisErrorsIT {
             long sentNs = System.nanoTime();
             Api.Answer refused = append(stream, 9_000, 9_001);
             double tookMs = (System.nanoTime() - sentNs) / 1e6;
-            assertTrue(tookMs < 2_000, "a refusal took " + tookMs + " ms");
+            Speed.expect("a refusal", tookMs, 2_000);
             assertTrue(
                     statuses.contains(String.valueOf(refused.status())), () -> refused.status() + " " + refused.text());
             JsonObject problem = refused.json();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonArray;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -106,10 +106,7 @@ class AuditIT {
     }
 
     private static void eventually(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .pollInterval(Duration.ofMillis(100))
-                .atMost(Duration.ofSeconds(30))
-                .until(condition);
+        Waiting.await(what).pollInterval(Duration.ofMillis(100)).until(condition);
     }
 
     private void assertHealthWarns() {

@@ -10,6 +10,8 @@ import dev.tidemark.client.Subscriber;
 import dev.tidemark.client.Subscription;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
 import java.time.Duration;
@@ -34,7 +36,7 @@ class HandOverIT {
     private static final int EVENTS_A_SECOND = 500;
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 12);
     private static final int LIVE = 40;
-    private static final long SEED = Long.getLong("tidemark.seed", System.nanoTime());
+    private static final long SEED = Seed.value();
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -58,7 +60,7 @@ class HandOverIT {
             lastId = id;
             next++;
             if (next == slowAt) {
-                TimeUnit.MILLISECONDS.sleep(slowMs);
+                Waiting.interruptibly(slowMs);
             }
         }
 
@@ -74,7 +76,7 @@ class HandOverIT {
     }
 
     @Test
-    @Timeout(300)
+    @Timeout(Waiting.TEST_DEADLINE_S)
     void everyHandOverFromHistoryToLiveIsWithoutGapAndWithoutRepeat() throws Exception {
         System.out.println("seed " + SEED);
         SplittableRandom random = new SplittableRandom(SEED);
@@ -82,7 +84,7 @@ class HandOverIT {
         TreeSet<Long> moments = new TreeSet<>();
         try (Numbers numbers = Numbers.of(SERVER.api(), "numbers", STORED, EVENTS_A_SECOND)) {
             for (int round = 0; round < ROUNDS; round++) {
-                TimeUnit.MILLISECONDS.sleep(random.nextInt(20));
+                Waiting.interruptibly(random.nextInt(20));
                 Check check = new Check(random);
                 long storedBefore = numbers.written();
                 switch (round % 4) {

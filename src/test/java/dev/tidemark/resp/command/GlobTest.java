@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Seed;
 import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class GlobTest {
 
     @Test
     void starsAndQuestionMarksMatchAsRegularExpressionsDo() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int round = 0; round < 20_000; round++) {
             String pattern = text(random, "ab*?");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import dev.tidemark.resp.RespSocket;
+import dev.tidemark.support.Seed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -135,7 +136,7 @@ class DamagedRequestsTest {
     /** A length that is only announced takes no memory. Neither cutting nor joining changes what is found. */
     @Test
     void damagedRequestsEndInRequestsOrOneErrorAndTakeLittleMemory() {
-        long seed = Long.getLong("tidemark.seed", System.nanoTime());
+        long seed = Seed.value();
         int count = Integer.getInteger("tidemark.damaged", 20_000);
         Random random = new Random(seed);
         long refused = 0;

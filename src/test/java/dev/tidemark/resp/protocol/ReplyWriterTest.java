@@ -3,6 +3,7 @@ package dev.tidemark.resp.protocol;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,7 @@ class ReplyWriterTest {
 
     @Test
     void numbersAndIdsAreWrittenAsTheirTexts() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int i = 0; i < 5_000; i++) {
             long number = random.nextLong() >> random.nextInt(64);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.tidemark.support.Seed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +57,7 @@ class RequestParserTest {
 
     @Test
     void howTheBytesAreCutMakesNoDifference() {
-        long seed = System.nanoTime();
+        long seed = Seed.value();
         Random random = new Random(seed);
         for (int round = 0; round < 2_000; round++) {
             StringBuilder text = new StringBuilder();

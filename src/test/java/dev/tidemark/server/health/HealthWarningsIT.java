@@ -6,16 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,8 +24,7 @@ class HealthWarningsIT {
     Path data;
 
     private static JsonObject awaitCheck(Api api, String name, String status) {
-        return Awaitility.await(name + " is " + status)
-                .atMost(Duration.ofSeconds(30))
+        return Waiting.await(name + " is " + status)
                 .until(
                         () -> api.get("/health/ready")
                                 .json()
@@ -44,15 +42,14 @@ class HealthWarningsIT {
             assertEquals(201, api.append("orders", List.of("1")).status());
             redis.ask("ACL", "SETUSER", "default", "-xsetid");
             redis.ask("CLIENT", "KILL", "TYPE", "normal");
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
+            Waiting.await()
                     .until(() -> awaitCheck(api, "redis", "failing")
                             .getString("detail")
                             .contains("'orders' can't resume"));
             assertEquals(503, api.get("/health/ready").status());
 
             redis.ask("ACL", "SETUSER", "default", "+xsetid");
-            Awaitility.await().until(() -> api.get("/health/ready").status() == 200);
+            Waiting.await().until(() -> api.get("/health/ready").status() == 200);
             assertEquals(201, api.append("orders", List.of("2")).status());
         }
     }

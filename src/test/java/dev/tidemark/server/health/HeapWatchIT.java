@@ -1,11 +1,12 @@
 package dev.tidemark.server.health;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.MemoryTaker;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server that has no memory left. */
-@Timeout(120)
+@Timeout(Waiting.TEST_DEADLINE_S)
 class HeapWatchIT {
     /** The collector that the JVM takes on small machines. */
     private static final List<String> JVM = List.of("-Xmx64m", "-XX:+UseSerialGC");
@@ -36,7 +37,7 @@ class HeapWatchIT {
             assertEquals(200, server.api().get("/health/live").status(), "memory outside the heap isn't meant");
 
             MemoryTaker.fillHeap(dir, server.pid());
-            assertTrue(server.process().waitFor(15, TimeUnit.SECONDS), "it goes on without memory");
+            assertTrue(server.process().waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS), "it goes on without memory");
             assertEquals(HeapWatch.EXIT_CODE, server.process().exitValue());
             server.awaitLogEnd();
             assertTrue(server.log().stream().anyMatch(line -> line.contains("is exhausted")), "it says why");

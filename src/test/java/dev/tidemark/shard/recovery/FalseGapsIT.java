@@ -8,6 +8,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
@@ -15,12 +16,10 @@ import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -157,6 +156,6 @@ class FalseGapsIT {
     }
 
     private static void await(Callable<Boolean> condition) {
-        Awaitility.await().atMost(Duration.ofSeconds(60)).ignoreExceptions().until(condition);
+        Waiting.await().ignoreExceptions().until(condition);
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -20,7 +21,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -65,7 +65,7 @@ class OlderRedisIT {
 
     /** What Redis has on disk now. */
     private Path image() throws IOException, InterruptedException {
-        Thread.sleep(1_500);
+        Waiting.ms(1_500);
         Path image = Files.createDirectory(dir.resolve("image"));
         Trees.copy(files, image);
         return image;
@@ -89,9 +89,8 @@ class OlderRedisIT {
     }
 
     private void appendInTheEnd(int from, int to) {
-        Awaitility.await("appends succeed again")
+        Waiting.await("appends succeed again")
                 .pollInterval(Duration.ofMillis(50))
-                .atMost(Duration.ofSeconds(5))
                 .until(() -> server.api().append(STREAM, numbers(from, to)).status() == 201);
     }
 
@@ -104,8 +103,7 @@ class OlderRedisIT {
         try (Follower follower = Follower.of(server.url(), STREAM, "after=earliest")) {
             follower.awaitEvents(20);
             restartFrom(image);
-            Awaitility.await("what Redis lacks is folded at once")
-                    .atMost(Duration.ofSeconds(10))
+            Waiting.await("what Redis lacks is folded at once")
                     .until(() -> server.api().watermark(STREAM).compareTo(last) >= 0);
             appendInTheEnd(21, 30);
             follower.awaitEvents(30);

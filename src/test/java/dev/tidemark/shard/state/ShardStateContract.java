@@ -33,6 +33,7 @@ import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -41,7 +42,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,7 +108,7 @@ abstract class ShardStateContract {
     }
 
     private static <T> T await(Future<T> future) throws Exception {
-        return future.toCompletionStage().toCompletableFuture().get(60, TimeUnit.SECONDS);
+        return future.toCompletionStage().toCompletableFuture().get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
     }
 
     private LiveStream put(Map<Setting, ?> settings) throws Exception {
@@ -162,7 +162,7 @@ abstract class ShardStateContract {
             await(shard.streams().put(name, Map.of(Setting.EXPIRE_AFTER, 1_000L)));
         }
         long overMs = machine.clock().wallMs() + 1_000;
-        Awaitility.await().until(() -> machine.clock().wallMs() > overMs);
+        Waiting.await().until(() -> machine.clock().wallMs() > overMs);
 
         Promise<String> first = Promise.promise();
         vertx.runOnContext(here -> shard.figures()

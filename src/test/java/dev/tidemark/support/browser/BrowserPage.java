@@ -1,7 +1,8 @@
 package dev.tidemark.support.browser;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -24,7 +25,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A page in Chromium, used as a person does: keys, wheel, eyes. Speaks the browser's DevTools protocol. */
 public final class BrowserPage implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final ChromiumProcess browser;
     private final WebSocket socket;
@@ -40,16 +40,15 @@ public final class BrowserPage implements AutoCloseable {
         browser = ChromiumProcess.start("about:blank");
         HttpClient client = HttpClient.newHttpClient();
         Path portFile = browser.profile().resolve("DevToolsActivePort");
-        await().atMost(PATIENCE)
-                .until(() ->
-                        Files.exists(portFile) && Files.readAllLines(portFile).size() == 2);
+        await().until(() ->
+                Files.exists(portFile) && Files.readAllLines(portFile).size() == 2);
         URI list = URI.create("http://127.0.0.1:" + Files.readAllLines(portFile).get(0) + "/json/list");
         String pages = client.send(HttpRequest.newBuilder(list).build(), HttpResponse.BodyHandlers.ofString())
                 .body();
         String page = new JsonArray(pages).getJsonObject(0).getString("webSocketDebuggerUrl");
         socket = client.newWebSocketBuilder()
                 .buildAsync(URI.create(page), new Messages())
-                .get(60, TimeUnit.SECONDS);
+                .get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
         for (String domain : List.of("Page", "Runtime", "Log", "Network")) {
             call(domain + ".enable", JsonObject.of());
         }
@@ -103,7 +102,8 @@ public final class BrowserPage implements AutoCloseable {
         answers.put(id, answer);
         JsonObject message = JsonObject.of("id", id, "method", method, "params", parameters);
         socket.sendText(message.encode(), true).join();
-        JsonObject result = answer.orTimeout(60, TimeUnit.SECONDS).join();
+        JsonObject result =
+                answer.orTimeout(Waiting.DEADLINE_S, TimeUnit.SECONDS).join();
         if (result.containsKey("error")) {
             throw new AssertionError(method + ": " + result);
         }
@@ -129,8 +129,7 @@ public final class BrowserPage implements AutoCloseable {
     /** Waits until an expression is true. Shows the text of the page if it never is. */
     public void awaits(String expression) {
         try {
-            await().atMost(PATIENCE)
-                    .pollInterval(Duration.ofMillis(50))
+            await().pollInterval(Duration.ofMillis(50))
                     .ignoreExceptions()
                     .until(() -> Boolean.TRUE.equals(value("Boolean(" + expression + ")")));
         } catch (org.awaitility.core.ConditionTimeoutException e) {

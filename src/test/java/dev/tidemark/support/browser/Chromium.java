@@ -2,6 +2,7 @@ package dev.tidemark.support.browser;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,7 +110,7 @@ public final class Chromium implements AutoCloseable {
     public void awaitNumbers(List<Integer> numbers) throws InterruptedException, IOException {
         long untilNs = System.nanoTime() + 60_000_000_000L;
         while (numbers().size() < numbers.size() && System.nanoTime() < untilNs) {
-            TimeUnit.MILLISECONDS.sleep(20);
+            Waiting.interruptibly(20);
         }
         if (!numbers().equals(numbers)) {
             throw new AssertionError(numbers() + " instead of " + numbers + "; warnings " + logged("warn") + ", errors "

@@ -1,6 +1,7 @@
 package dev.tidemark.support.browser;
 
 import dev.tidemark.archive.Trees;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -68,7 +69,8 @@ record ChromiumProcess(Process process, Path profile) implements AutoCloseable {
         List<ProcessHandle> all = new ArrayList<>(process.descendants().toList());
         all.add(process.toHandle());
         all.forEach(ProcessHandle::destroyForcibly);
-        all.forEach(handle -> handle.onExit().orTimeout(10, TimeUnit.SECONDS).join());
+        all.forEach(handle ->
+                handle.onExit().orTimeout(Waiting.DEADLINE_S, TimeUnit.SECONDS).join());
         Trees.delete(profile);
     }
 }

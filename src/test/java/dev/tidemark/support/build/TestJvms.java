@@ -39,6 +39,12 @@ public final class TestJvms {
         throw new IllegalStateException("no free port from " + FIRST_PORT + " on");
     }
 
+    /** A loopback address that no other test gets, for a server whose ports are fixed. */
+    public static String freeAddress() {
+        int own = freePort();
+        return "127.84." + own / 250 + "." + (1 + own % 250);
+    }
+
     /** Waits until no other JVM prepares the named files of {@code target}. Closing the result lets the next one go on. */
     public static FileChannel lock(String name) throws IOException {
         Path file = Files.createDirectories(Path.of("target", "locks")).resolve(name);

@@ -1,5 +1,6 @@
 package dev.tidemark.support.client;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -13,7 +14,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,8 +22,6 @@ import java.util.regex.Pattern;
 
 /** The HTTP API as a client sees it, with nothing of the server in it but its description. */
 public final class Api {
-    /** Long enough for a machine whose disk and processors others use, too. */
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final HttpClient client = HttpClient.newHttpClient();
     private final String url;
@@ -59,7 +57,7 @@ public final class Api {
     /** @throws UncheckedIOException if there is no answer */
     public Answer send(HttpRequest.Builder request) {
         try {
-            HttpRequest sent = request.timeout(PATIENCE).build();
+            HttpRequest sent = request.timeout(Waiting.DEADLINE).build();
             return answer(sent, client.send(sent, HttpResponse.BodyHandlers.ofByteArray()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -71,7 +69,7 @@ public final class Api {
 
     /** Sends without waiting. */
     public CompletableFuture<Answer> later(HttpRequest.Builder request) {
-        HttpRequest sent = request.timeout(PATIENCE).build();
+        HttpRequest sent = request.timeout(Waiting.DEADLINE).build();
         return client.sendAsync(sent, HttpResponse.BodyHandlers.ofByteArray())
                 .thenApply(response -> answer(sent, response));
     }
@@ -102,7 +100,7 @@ public final class Api {
     private String raw(String requestLine, String headers) {
         URI address = URI.create(url);
         try (Socket socket = new Socket(address.getHost(), address.getPort())) {
-            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.setSoTimeout(Waiting.DEADLINE_MS);
             String request = requestLine + "\r\nHost: " + address.getAuthority() + "\r\n" + headers + "\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             ByteArrayOutputStream answer = new ByteArrayOutputStream();

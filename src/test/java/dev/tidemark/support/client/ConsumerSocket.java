@@ -26,7 +26,6 @@ public final class ConsumerSocket implements AutoCloseable {
                 group.token().isEmpty() ? new String[0] : new String[] {"Authorization: Bearer " + group.token()};
         raw = new RawWebSocket(URI.create(group.api().url()).getPort(), group.path() + "/subscribe?" + query, headers)
                 .open();
-        raw.raw.socket.setSoTimeout(60_000);
     }
 
     public JsonObject next() throws IOException {

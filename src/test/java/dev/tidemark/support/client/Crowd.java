@@ -126,8 +126,8 @@ public final class Crowd implements AutoCloseable {
     }
 
     /** Waits until all members meet a condition. */
-    public void await(String what, long seconds, List<Member> all, Predicate<Member> condition) {
-        long untilNs = System.nanoTime() + seconds * SECOND_NS;
+    public void await(String what, List<Member> all, Predicate<Member> condition) {
+        long untilNs = Waiting.deadlineNs();
         while (true) {
             if (failure != null) {
                 throw new IllegalStateException("the crowd's thread ended", failure);

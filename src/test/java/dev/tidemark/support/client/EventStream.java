@@ -130,7 +130,7 @@ public final class EventStream implements AutoCloseable {
 
     /** Waits for so many events. */
     public List<Block> awaitEvents(int count) {
-        long untilNs = System.nanoTime() + 30_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (events().size() < count) {
             if (ended || System.nanoTime() > untilNs) {
                 throw new AssertionError(events().size() + " of " + count + " events, ended " + ended);
@@ -142,7 +142,7 @@ public final class EventStream implements AutoCloseable {
 
     /** Waits for a message of a type. */
     public Block await(String type) {
-        long untilNs = System.nanoTime() + 30_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (true) {
             for (Block block : blocks()) {
                 if (type.equals(block.event())) {

@@ -1,10 +1,10 @@
 package dev.tidemark.support.client;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -109,7 +109,7 @@ public final class Follower implements AutoCloseable {
     }
 
     private void await(String what, Predicate<List<JsonObject>> there) {
-        long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        long until = Waiting.deadlineNs();
         synchronized (messages) {
             while (!there.test(messages)) {
                 if (closeCode != 0 || System.nanoTime() > until) {
@@ -124,7 +124,7 @@ public final class Follower implements AutoCloseable {
 
     /** Waits until the server has closed; gives its code. */
     public int awaitClose() {
-        long until = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        long until = Waiting.deadlineNs();
         synchronized (messages) {
             while (closeCode == 0) {
                 if (System.nanoTime() > until) {

@@ -2,6 +2,7 @@ package dev.tidemark.support.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Waiting;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.net.URLEncoder;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.awaitility.Awaitility;
 
 /**
  * One consumer group over HTTP. Bodies are JSON with single quotes in place of double ones.
@@ -121,16 +121,12 @@ public record GroupCaller(Api api, String stream, String name, String token) {
     /** Takes and acknowledges until so many events have come. */
     public List<JsonObject> drain(int count) {
         List<JsonObject> all = new ArrayList<>();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> {
-                    List<JsonObject> events = take("drain", 50, "5s");
-                    all.addAll(events);
-                    assertEquals(
-                            events.size(), settle("ack", "drain", events, "").getInteger("count"));
-                    return all.size() >= count;
-                });
+        Waiting.await().pollInterval(Duration.ofMillis(1)).until(() -> {
+            List<JsonObject> events = take("drain", 50, "5s");
+            all.addAll(events);
+            assertEquals(events.size(), settle("ack", "drain", events, "").getInteger("count"));
+            return all.size() >= count;
+        });
         return all;
     }
 
@@ -140,8 +136,7 @@ public record GroupCaller(Api api, String stream, String name, String token) {
     }
 
     public void await(Predicate<JsonObject> shown) {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
+        Waiting.await()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> call("GET", "", ""), answer -> answer.status() == 200 && shown.test(answer.json()));

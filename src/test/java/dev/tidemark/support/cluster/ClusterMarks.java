@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.CopiedEntries;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Ledger;
 import dev.tidemark.tier.DirectoryStore;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 
 /**
  * Checks that the two marks of streams never go back: the watermark W as any node shows it, and the safe mark S as the tier has it. S is in
@@ -57,7 +57,7 @@ public final class ClusterMarks {
 
     /** Looks at S of all streams that have come up so far. */
     public void checkSafe(Ledger ledger) {
-        Map<String, Position> inTier = Awaitility.await("the tier is listed")
+        Map<String, Position> inTier = Waiting.await("the tier is listed")
                 .pollDelay(Duration.ZERO)
                 .pollInSameThread()
                 .ignoreExceptionsInstanceOf(NoSuchFileException.class)

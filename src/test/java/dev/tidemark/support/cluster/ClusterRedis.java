@@ -2,10 +2,9 @@ package dev.tidemark.support.cluster;
 
 import dev.tidemark.livelog.RedisCluster;
 import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import org.awaitility.Awaitility;
 
 /** The Redis of a {@link LocalCluster}, which fails over. */
 public interface ClusterRedis extends AutoCloseable {
@@ -47,8 +46,7 @@ public interface ClusterRedis extends AutoCloseable {
         @Override
         public void killPrimary(String key) {
             String port = Integer.toString(replica.port());
-            Awaitility.await("Sentinel knows the replica")
-                    .atMost(Duration.ofSeconds(30))
+            Waiting.await("Sentinel knows the replica")
                     .until(() -> replica.ask("INFO", "replication").toString().contains("master_link_status:up")
                             && sentinel.ask("SENTINEL", "REPLICAS", "main")
                                     .toString()

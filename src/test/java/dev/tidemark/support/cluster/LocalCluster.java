@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Ledger;
@@ -20,7 +21,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.awaitility.Awaitility;
 
 /** The processes of a cluster on this machine: nodes and their Redis. A directory is the tier. */
 public final class LocalCluster implements AutoCloseable {
@@ -94,8 +94,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Waits until each node has its share of the shards. */
     public void awaitBalance() {
-        Awaitility.await("the shards are spread evenly")
-                .atMost(Duration.ofSeconds(90))
+        Waiting.await("the shards are spread evenly")
                 // Each look asks Redis once for each shard. A load balancer asks less often still.
                 .pollInterval(Duration.ofMillis(400))
                 .pollInSameThread()

@@ -3,6 +3,7 @@ package dev.tidemark.support.load;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -15,12 +16,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.awaitility.Awaitility;
 
 /** Sends flights to a stream for each origin through {@code POST /v1/events}, round and round, and retries the parts that fail. */
 public final class FlightGateway implements AutoCloseable {
     private static final int FLIGHTS_A_REQUEST = 500;
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final List<String> flights;
     private final Supplier<Api> servers;
@@ -50,8 +49,7 @@ public final class FlightGateway implements AutoCloseable {
                 open.computeIfAbsent(stream, first -> new ArrayList<>()).add(Api.envelope(stream, payload));
             }
             int request = epoch;
-            Awaitility.await("request " + epoch)
-                    .atMost(PATIENCE)
+            Waiting.await("request " + epoch)
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(50))
                     .pollInSameThread()
@@ -89,8 +87,7 @@ public final class FlightGateway implements AutoCloseable {
     public void awaitProgress() {
         int first = (acknowledged.get() + 1) * FLIGHTS_A_REQUEST;
         String tail = Api.stream(streamOf(first)) + "/tail?n=1";
-        Awaitility.await("the gateway goes on")
-                .atMost(PATIENCE)
+        Waiting.await("the gateway goes on")
                 .pollInterval(Duration.ofMillis(5))
                 .pollInSameThread()
                 .ignoreExceptions()
@@ -117,8 +114,7 @@ public final class FlightGateway implements AutoCloseable {
 
     /** Reads a whole stream. Waits for that, because a node may be dead, or an interim owner. */
     public static List<String> payloads(Supplier<Api> servers, String stream) {
-        return Awaitility.await("a read of " + stream)
-                .atMost(PATIENCE)
+        return Waiting.await("a read of " + stream)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))
                 .pollInSameThread()

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -147,7 +148,7 @@ public abstract class NumberedWriter implements AutoCloseable {
                 }
                 send(nextNumber, count);
                 if (pauseMs > 0) {
-                    Thread.sleep(pauseMs);
+                    Waiting.interruptibly(pauseMs);
                 }
             }
         } catch (InterruptedException e) {
@@ -195,13 +196,13 @@ public abstract class NumberedWriter implements AutoCloseable {
 
     /** Waits until so many events in all are acknowledged. */
     public void awaitAckedAll(long wanted) throws InterruptedException {
-        long untilNs = System.nanoTime() + 60_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (acked < wanted) {
             rethrow();
             if (System.nanoTime() > untilNs) {
                 throw new AssertionError("writer " + number + " got no acknowledgement for a minute");
             }
-            Thread.sleep(1);
+            Waiting.interruptibly(1);
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
@@ -47,7 +48,7 @@ final class PageReader implements AutoCloseable {
                     page("/events?after=" + tail.get(0).id() + "&limit=" + PAGE + "&view=" + view);
                 }
                 watch();
-                Thread.sleep(PAUSE_MS);
+                Waiting.interruptibly(PAUSE_MS);
             } catch (UncheckedIOException away) {
                 pause();
             } catch (InterruptedException | IllegalStateException e) {
@@ -60,7 +61,7 @@ final class PageReader implements AutoCloseable {
 
     private static void pause() {
         try {
-            Thread.sleep(PAUSE_MS);
+            Waiting.interruptibly(PAUSE_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -80,7 +81,7 @@ public final class ProducerClient {
                 throw new AssertionError(id + " seq " + seq + " isn't answered");
             }
             retries++;
-            Thread.sleep(5);
+            Waiting.ms(5);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.VertxWebSocket;
 import io.vertx.core.json.JsonArray;
@@ -71,7 +72,7 @@ public final class ResumingFollower implements AutoCloseable {
     public void assertSaw(List<Seen> whole) throws InterruptedException {
         long untilNs = System.nanoTime() + 30_000_000_000L;
         while (seen.size() < whole.size() && System.nanoTime() < untilNs) {
-            Thread.sleep(10);
+            Waiting.interruptibly(10);
         }
         List<Seen> got = seen();
         for (int i = 0; i < Math.min(got.size(), whole.size()); i++) {
@@ -107,7 +108,7 @@ public final class ResumingFollower implements AutoCloseable {
 
     private static void pause() {
         try {
-            Thread.sleep(20);
+            Waiting.interruptibly(20);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.json.JsonObject;
@@ -71,7 +72,7 @@ public final class WatchedStream implements AutoCloseable {
             if (System.nanoTime() > untilNs) {
                 throw new AssertionError("the frontier of " + name + " doesn't reach its tail: " + seam);
             }
-            Thread.sleep(20);
+            Waiting.ms(20);
         }
     }
 
@@ -117,7 +118,7 @@ public final class WatchedStream implements AutoCloseable {
             throws InterruptedException {
         long untilNs = System.nanoTime() + QUIET_MS_MAX * 1_000_000;
         while (follower.seen().size() < whole.size() && System.nanoTime() < untilNs) {
-            Thread.sleep(20);
+            Waiting.ms(20);
         }
         List<Seen> got = follower.seen();
         Set<Seen> once = new HashSet<>();

@@ -1,5 +1,6 @@
 package dev.tidemark.support.load;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
@@ -55,7 +56,7 @@ public final class Writer extends NumberedWriter {
             answer = append(lines);
         } catch (UncheckedIOException e) {
             if (e.getCause() instanceof ConnectException) {
-                Thread.sleep(20);
+                Waiting.ms(20);
                 return;
             }
         }
@@ -96,7 +97,7 @@ public final class Writer extends NumberedWriter {
             throw new AssertionError("503 that isn't retryable: " + problem);
         }
         switch (String.valueOf(problem.getString("stored"))) {
-            case "no" -> Thread.sleep(20);
+            case "no" -> Waiting.ms(20);
             case "unknown" -> open(from, count);
             default -> throw new AssertionError("503 that doesn't say whether it was stored: " + problem);
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.support.proxy;
 
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -63,9 +64,9 @@ public final class LossyProxy extends TcpProxy {
             if (requests.incrementAndGet() % REQUEST_DELAYED_EVERY == 0) {
                 delayed.incrementAndGet();
                 client.close();
-                Thread.sleep(delayMs());
+                Waiting.ms(delayMs());
                 to.write(buffer, 0, length);
-                Thread.sleep(DELAY_MS_MAX);
+                Waiting.ms(DELAY_MS_MAX);
                 return;
             }
             to.write(buffer, 0, length);

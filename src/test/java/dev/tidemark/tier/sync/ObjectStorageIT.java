@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.DirectoryStore;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,8 +88,7 @@ class ObjectStorageIT {
                 IntStream.range(0, BATCH).mapToObj(i -> "{\"n\":" + i + "}").toList();
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
             String first = server.api().append(BUSY, lines).json().getString("first");
-            Awaitility.await("trimmed without another append")
-                    .atMost(Duration.ofSeconds(20))
+            Waiting.await("trimmed without another append")
                     .until(() -> server.api().seam(BUSY).getString("first_live").compareTo(first) > 0);
             assertTrue(metric(server.api(), "tidemark_tier_segments_total") >= 1);
             server.terminate();
@@ -100,8 +99,7 @@ class ObjectStorageIT {
             assertEquals(201, server.api().append(BUSY, lines).status());
             all = ids(server.api());
             assertEquals(2 * BATCH, all.size());
-            Awaitility.await("the old file leaves")
-                    .atMost(Duration.ofSeconds(20))
+            Waiting.await("the old file leaves")
                     .pollInterval(Duration.ofMillis(500))
                     .until(() -> {
                         // Retention looks at an archive that has grown.
@@ -143,7 +141,7 @@ class ObjectStorageIT {
                 "TIDEMARK_TEST_CLOCK_OFFSET", "-3h"));
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
             assertEquals(201, server.api().put("gone", "{}").status());
-            Awaitility.await()
+            Waiting.await()
                     .until(() ->
                             !new DirectoryStore(tier).list("s/gone/", "", 1).isEmpty());
             Files.move(tier, dir.resolve("away"));
@@ -170,7 +168,7 @@ class ObjectStorageIT {
 
             Files.delete(tier);
             Files.move(dir.resolve("away"), tier);
-            Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().untilAsserted(() -> {
+            Waiting.await().ignoreExceptions().untilAsserted(() -> {
                 assertEquals(1, files());
                 assertEquals(BATCH + 1, ids(server.api()).size());
                 assertEquals(List.of(), new DirectoryStore(tier).list("s/gone/", "", 10));
@@ -223,9 +221,7 @@ class ObjectStorageIT {
         });
         writer.start();
         try {
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(60))
-                    .until(() -> metric(api, "tidemark_tier_segments_total") >= 5);
+            Waiting.await().until(() -> metric(api, "tidemark_tier_segments_total") >= 5);
             assertEquals(1, metric(api, "tidemark_tier_up"));
         } finally {
             stop.set(true);
@@ -258,7 +254,7 @@ class ObjectStorageIT {
         Api.Answer old = api.get(Api.stream(BUSY) + "/events/" + acknowledged.get(0));
         long tookMs = (System.nanoTime() - startNs) / 1_000_000;
         assertEquals(200, old.status(), old::text);
-        assertTrue(tookMs < 2_000, () -> "the first event took " + tookMs + " ms");
+        Speed.expect("the first event", tookMs, 2_000);
         assertEquals("hourly", settings(api, "quiet").getString("roll"));
 
         List<String> ids = ids(api);

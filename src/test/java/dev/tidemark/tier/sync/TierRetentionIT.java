@@ -1,6 +1,6 @@
 package dev.tidemark.tier.sync;
 
-import static org.awaitility.Awaitility.await;
+import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -10,6 +10,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import java.io.IOException;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Retention and backups of a server with a tier, and of its successor on an empty disk. */
-@Timeout(300)
+@Timeout(Waiting.TEST_DEADLINE_S)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TierRetentionIT {
     private static final List<String> PRUNED = List.of("a", "b", "c");
@@ -116,9 +117,7 @@ class TierRetentionIT {
                         })
                         .limit(4)
                         .toList());
-        await().atMost(Duration.ofMinutes(1))
-                .ignoreExceptions()
-                .until(() -> !files("tier", "s/large/.*seg").isEmpty());
+        await().ignoreExceptions().until(() -> !files("tier", "s/large/.*seg").isEmpty());
         append("large", List.of("5"));
         server.terminate();
         firstLog = server.log();
@@ -146,8 +145,7 @@ class TierRetentionIT {
         Api api = server.api();
         for (String stream : PRUNED) {
             append(stream, List.of("2"));
-            await().atMost(Duration.ofMinutes(1))
-                    .pollInterval(Duration.ofMillis(1))
+            await().pollInterval(Duration.ofMillis(1))
                     .ignoreException(UncheckedIOException.class)
                     .until(() -> {
                         boolean isPruned =

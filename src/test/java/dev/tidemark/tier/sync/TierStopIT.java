@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.FakeBucket;
 import dev.tidemark.tier.S3Server;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -146,8 +146,7 @@ class TierStopIT {
         }
         try (ServerProcess server = start("data")) {
             assertEquals(List.of("1"), read(server, "a"));
-            Awaitility.await()
-                    .until(() -> server.api().get("/health/ready").text().contains(missing));
+            Waiting.await().until(() -> server.api().get("/health/ready").text().contains(missing));
         }
     }
 
@@ -165,7 +164,7 @@ class TierStopIT {
                 old.put(file, Files.readAllBytes(file));
             }
         }
-        ConditionFactory soon = Awaitility.await().atMost(Duration.ofSeconds(20));
+        ConditionFactory soon = Waiting.await();
         try (ServerProcess first = start("first")) {
             Stream.of("buried", "replaced")
                     .forEach(stream ->
