@@ -91,8 +91,12 @@ final class Members {
         }
     }
 
-    /** Takes the lines of the nodes from an answer of Redis. A line that is missing counts as one that hasn't changed. */
-    void heard(Map<String, String> lines, long nowMs) {
+    /**
+     * Takes the lines of the nodes from an answer of Redis. A line that is missing counts as one that hasn't changed.
+     *
+     * @param removed nodes whose lines were removed on purpose, so that their absence is no sign of an older Redis
+     */
+    void heard(Map<String, String> lines, Set<String> removed, long nowMs) {
         long pauseMs = nowMs - heardMs;
         heardMs = nowMs;
         watchedMs += pauseMs > deadAfterMs / 2 ? 0 : pauseMs;
@@ -106,9 +110,14 @@ final class Members {
                 nodes.put(node, seen);
             }
         });
+        // We never saw the closed line of a node that had no shards, or that left while we were paused.
+        nodes.entrySet()
+                .removeIf(node -> removed.contains(node.getKey())
+                        && !lines.containsKey(node.getKey())
+                        && node.getValue().line.accepting());
         nodes.forEach((node, seen) -> {
-            // A node closes its line before it removes it. A line that we never saw change may be
-            // that of a long dead node, which others remove.
+            // Older versions don't name the lines that they remove: their own closed one, and those of long
+            // dead nodes, which we may never have seen change.
             if (!lines.containsKey(node) && seen.moves && !seen.missing && seen.line.accepting() && !isDead(node)) {
                 seen.missing = true;
                 wentBackMs = watchedMs;

@@ -290,7 +290,7 @@ public final class Node implements ShardMap {
 
     private void heard(Rows rows, long askedMs) {
         fitness.look(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
-        members.heard(rows.nodes(), nowMs());
+        members.heard(rows.nodes(), rows.removed(), nowMs());
         owners.heard(rows);
         restoreRows(rows);
         decide();

@@ -2,6 +2,7 @@ package dev.tidemark.livelog;
 
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's table in Redis. */
@@ -17,9 +18,10 @@ public interface ClusterTable {
      *
      * @param nodes the line of each node
      * @param shards the owner of each shard that ever had one
+     * @param removed the nodes whose lines were last removed on purpose
      * @param timeMs Redis's time of day, Unix milliseconds
      */
-    record Rows(Map<String, String> nodes, Map<Integer, Owner> shards, long timeMs) {}
+    record Rows(Map<String, String> nodes, Map<Integer, Owner> shards, Set<String> removed, long timeMs) {}
 
     /**
      * The owner of a shard.

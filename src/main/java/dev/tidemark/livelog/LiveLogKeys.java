@@ -21,6 +21,7 @@ import dev.tidemark.event.id.StripeId;
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:restored    stream  the live log's copy while its position is put back
  *   tidemark:{&lt;stream>}:archived                      string  EVT… ms-seq generation: the seam
  *   {tidemark}:nodes                                  hash    node of a cluster -> its line
+ *   {tidemark}:removed                                string  the nodes whose lines were last removed
  *   {tidemark}:shards                                 hash    shard of a cluster -> epoch and owner
  * </pre>
  *
@@ -71,6 +72,11 @@ public record LiveLogKeys(String prefix) {
     /** Key of the nodes of a cluster. */
     public String nodes() {
         return prefix + ":nodes";
+    }
+
+    /** Key of the nodes whose lines were last removed. */
+    public String removedNodes() {
+        return prefix + ":removed";
     }
 
     /** Key of the owners of a cluster's shards. */

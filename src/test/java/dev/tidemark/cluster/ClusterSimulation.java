@@ -245,6 +245,10 @@ final class ClusterSimulation implements Simulation {
             throw new AssertionError("a settled cluster moves shards; " + trouble());
         }
         living().forEach(traffic::drain);
+        // No fault of a run takes a line out of the table.
+        if (nodes.stream().flatMap(node -> node.served.stream()).anyMatch(SimulatedNode.Served::doubted)) {
+            throw new AssertionError("a shard is doubted, but the table has never gone back");
+        }
     }
 
     /** Waits until all is as it should be. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MembersTest {
@@ -15,18 +16,18 @@ class MembersTest {
 
     @Test
     void aLivingNodesLineThatVanishesShowsAnOlderRedis() {
-        members.heard(Map.of("owner", line(1), "other", line(7)), 0);
-        members.heard(Map.of("owner", line(2), "other", line(8)), 250);
-        members.heard(Map.of("owner", line(2)), 500);
+        members.heard(Map.of("owner", line(1), "other", line(7)), Set.of(), 0);
+        members.heard(Map.of("owner", line(2), "other", line(8)), Set.of(), 250);
+        members.heard(Map.of("owner", line(2)), Set.of(), 500);
         assertTrue(members.wentBackWithin("owner", 5_000));
     }
 
     /** Others remove the line of a node that died a minute ago. A node that has just joined doesn't know of that death. */
     @Test
     void aLineThatNeverChangedMayVanish() {
-        members.heard(Map.of("owner", line(1), "other", line(7)), 0);
-        members.heard(Map.of("owner", line(2), "other", line(7)), 250);
-        members.heard(Map.of("owner", line(2)), 500);
+        members.heard(Map.of("owner", line(1), "other", line(7)), Set.of(), 0);
+        members.heard(Map.of("owner", line(2), "other", line(7)), Set.of(), 250);
+        members.heard(Map.of("owner", line(2)), Set.of(), 500);
         assertFalse(members.wentBackWithin("owner", 5_000));
     }
 }

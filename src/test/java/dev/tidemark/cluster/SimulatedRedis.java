@@ -6,8 +6,10 @@ import dev.tidemark.livelog.ClusterTable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -45,6 +47,7 @@ final class SimulatedRedis {
     private final Mutant mutant;
     private final FakeClock clock;
     private final Map<String, String> nodes = new HashMap<>();
+    private final Set<String> removed = new HashSet<>();
     private final Map<Integer, ClusterTable.Owner> shards = new HashMap<>();
     private final Map<Integer, ClusterTable.Owner> shardsOfReplica = new HashMap<>();
     /** The highest epoch of each shard that a failover took out of the table. */
@@ -103,6 +106,7 @@ final class SimulatedRedis {
     /** Loses the table. */
     void forget() {
         nodes.clear();
+        removed.clear();
         shards.clear();
     }
 
@@ -113,6 +117,7 @@ final class SimulatedRedis {
 
     void restore(Map<String, String> lines) {
         nodes.clear();
+        removed.clear();
         nodes.putAll(lines);
     }
 
@@ -122,11 +127,17 @@ final class SimulatedRedis {
             @Override
             public Future<Rows> beat(String node, @Nullable String line) {
                 return call(cut, () -> {
-                    nodes.remove(node);
+                    if (nodes.remove(node) != null && line == null) {
+                        removed.add(node);
+                    }
                     if (line != null) {
                         nodes.put(node, written.apply(line));
                     }
-                    return new Rows(Map.copyOf(nodes), Map.copyOf(shards), clock.wallMs() + skewMs.getAsLong());
+                    return new Rows(
+                            Map.copyOf(nodes),
+                            Map.copyOf(shards),
+                            Set.copyOf(removed),
+                            clock.wallMs() + skewMs.getAsLong());
                 });
             }
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +51,13 @@ public final class RedisClusterTable implements ClusterTable {
     public Future<Rows> beat(String node, @Nullable String line) {
         String nodes = settings.keys().nodes();
         String shards = settings.keys().shards();
-        return send(Scripts.eval(Scripts.CLUSTER_BEAT, nodes, shards).arg(node).arg(line == null ? "" : line))
+        return send(Scripts.eval(
+                                Scripts.CLUSTER_BEAT,
+                                nodes,
+                                shards,
+                                settings.keys().removedNodes())
+                        .arg(node)
+                        .arg(line == null ? "" : line))
                 .map(answer -> {
                     Map<Integer, Owner> owners = new TreeMap<>();
                     RedisLiveLog.pairs(answer.get(1))
@@ -59,6 +66,7 @@ public final class RedisClusterTable implements ClusterTable {
                     return new Rows(
                             RedisLiveLog.pairs(answer.get(0)),
                             owners,
+                            answer.get(3).toString().lines().collect(Collectors.toSet()),
                             time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
                 });
     }

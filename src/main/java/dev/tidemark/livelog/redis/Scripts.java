@@ -296,12 +296,19 @@ public final class Scripts {
 
     /**
      * Writes the line ARGV[2] of the node ARGV[1] of a cluster, or removes it if the line is empty. Answers the whole table: nodes and their
-     * lines in turn, then shards and their rows. The deletion comes first for a full Redis, see {@link #CLAIM}.
+     * lines in turn, then shards and their rows, the time, and the ids of the last removed nodes, each with a line feed.
+     * The deletion comes first for a full Redis, see {@link #CLAIM}.
      */
     static final String CLUSTER_BEAT = """
-            redis.call('HDEL', KEYS[1], ARGV[1])
-            if ARGV[2] ~= '' then redis.call('HSET', KEYS[1], ARGV[1], ARGV[2]) end
-            return {redis.call('HGETALL', KEYS[1]), redis.call('HGETALL', KEYS[2]), redis.call('TIME')}
+            local had = redis.call('HDEL', KEYS[1], ARGV[1])
+            local removed = redis.call('GET', KEYS[3]) or ''
+            if ARGV[2] ~= '' then
+              redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+            elseif had == 1 then
+              removed = string.sub(ARGV[1] .. '\\n' .. removed, 1, 2048)
+              redis.call('SET', KEYS[3], removed)
+            end
+            return {redis.call('HGETALL', KEYS[1]), redis.call('HGETALL', KEYS[2]), redis.call('TIME'), removed}
             """;
 
     /** Writes the row ARGV[3] of the shard ARGV[1] of a cluster, unless its epoch is above ARGV[2]. Answers the row as it is then. */

@@ -22,6 +22,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,7 +58,7 @@ final class RedisLiveLogIT extends PackContract {
         Owner first = new Owner(1, "a-1");
         long askedMs = Clock.system().wallMs();
         Rows rows = await(table.beat("a-1", "line 1"));
-        assertEquals(new Rows(Map.of("a-1", "line 1"), Map.of(), rows.timeMs()), rows);
+        assertEquals(new Rows(Map.of("a-1", "line 1"), Map.of(), Set.of(), rows.timeMs()), rows);
         assertTrue(askedMs <= rows.timeMs() && rows.timeMs() <= Clock.system().wallMs());
         assertEquals(first, await(table.give(3, 0, "a-1")));
         assertEquals(first, await(table.give(3, 0, "b-2")), "somebody was faster");
@@ -66,7 +67,7 @@ final class RedisLiveLogIT extends PackContract {
         Owner second = new Owner(2, "b-2");
         assertEquals(second, await(table.give(3, 1, "b-2")));
         rows = await(table.beat("a-1", null));
-        assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second), rows.timeMs()), rows);
+        assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second), Set.of("a-1"), rows.timeMs()), rows);
         redis.ask("DEL", "{tidemark}:shards");
         assertEquals(new Owner(8, "b-2"), await(table.give(3, 7, "b-2")), "a lost row is written again");
         await(table.close());

@@ -1,0 +1,56 @@
+package dev.tidemark.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node that stops in order removes its line. Others must not take that for a Redis that has lost data. */
+class DepartureTest {
+    private final ClusterSimulation cluster = new ClusterSimulation(1, SimulatedRedis.Mutant.NONE, 2);
+
+    private void start(int nodes) {
+        for (int i = 0; i < nodes; i++) {
+            cluster.add();
+            cluster.settle();
+        }
+        cluster.pass(2_000);
+        cluster.nodes.forEach(node -> node.served.clear());
+    }
+
+    private List<Boolean> doubtsOfStarts(SimulatedNode node) {
+        cluster.settle();
+        return node.served.stream()
+                .map(SimulatedNode.Served::doubted)
+                .distinct()
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKillAfterTheStopOfANodeWithoutShardsIsDoubtedOnlyIfRedisGoesBack(boolean goesBack) {
+        start(3);
+        assertTrue(cluster.nodes.get(2).servers.isEmpty());
+        cluster.nodes.get(2).leave();
+        cluster.pass(1_000);
+        cluster.nodes.get(1).kill();
+        if (goesBack) {
+            cluster.redis.forget();
+        }
+        assertEquals(List.of(goesBack), doubtsOfStarts(cluster.nodes.get(0)));
+    }
+
+    @Test
+    void aNodeThatWasPausedDuringTheStopOfAnotherDoubtsNothing() {
+        start(2);
+        cluster.nodes.get(0).paused = true;
+        cluster.nodes.get(1).leave();
+        cluster.pass(20_000);
+        assertTrue(cluster.nodes.get(1).dead);
+        cluster.nodes.get(0).paused = false;
+        assertEquals(List.of(false), doubtsOfStarts(cluster.nodes.get(0)));
+    }
+}
