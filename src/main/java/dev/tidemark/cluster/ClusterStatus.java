@@ -139,6 +139,17 @@ final class ClusterStatus {
                 : node.name() + " is " + node.state().text() + ", and still has the shards " + node.shards();
     }
 
+    /** Drains that were asked for at the same moment may all be accepted. The shards stay where they are, so they count as settled. */
+    private String stuckDrains() {
+        String draining = nodes.stream()
+                .filter(node -> node.state() == State.DRAINING)
+                .map(this::label)
+                .collect(Collectors.joining(", "));
+        return draining.isEmpty() || nodes.stream().anyMatch(NodeStatus::takesShards)
+                ? ""
+                : "no node can take the shards of the draining nodes " + draining + "; end a drain, or add a node";
+    }
+
     private String uneven() {
         IntSummaryStatistics loads = nodes.stream()
                 .filter(NodeStatus::takesShards)
@@ -199,6 +210,7 @@ final class ClusterStatus {
     JsonObject json(String name) {
         List<String> problems = new ArrayList<>(List.of(redisTrouble(), tierTrouble()));
         nodes.forEach(node -> problems.add(node.fault().isEmpty() ? "" : node.name() + ": " + node.fault()));
+        problems.add(stuckDrains());
         problems.add(unsettled());
         return JsonObject.of(
                 "name",

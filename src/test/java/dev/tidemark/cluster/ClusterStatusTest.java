@@ -84,4 +84,19 @@ class ClusterStatusTest {
         assertEquals("", status(newer, older).whyNoDrain(newer));
         assertTrue(status(newer, older).whyNoDrain(older).contains("SIGTERM"));
     }
+
+    @Test
+    void nodesThatAreAllDrainingAreAProblem() {
+        NodeStatus first = node("a-00000001", "accepting 0:1 - - - phase=DRAINING");
+        ClusterStatus all = status(first, node("b-00000002", "accepting 1:1 - - - phase=DRAINING"));
+        assertEquals(
+                List.of("no node can take the shards of the draining nodes a, b; end a drain, or add a node"),
+                all.json("c").getJsonArray("problems").getList());
+        assertEquals(
+                List.of("a is draining, and still has the shards [0]"),
+                status(first, node("b-00000002", "accepting 1:1 - - -"))
+                        .json("c")
+                        .getJsonArray("problems")
+                        .getList());
+    }
 }
