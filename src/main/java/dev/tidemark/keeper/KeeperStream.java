@@ -95,6 +95,7 @@ public final class KeeperStream implements LiveStream {
     private volatile boolean deleted;
     private volatile boolean renewed;
     private volatile Position foldSoonThrough = Position.ZERO;
+    private final AtomicReference<Position> redisLacksThrough = new AtomicReference<>(Position.ZERO);
     /** True if {@link #onChange} already knows of a change. */
     private final AtomicBoolean noted = new AtomicBoolean();
 
@@ -340,6 +341,11 @@ public final class KeeperStream implements LiveStream {
         return foldSoonThrough;
     }
 
+    @Override
+    public Position redisLacksThrough() {
+        return Objects.requireNonNull(redisLacksThrough.get());
+    }
+
     /** Notes a request, so that the stream stays awake and its keepers hold on to their memory for a while. */
     void used() {
         touch();
@@ -492,6 +498,12 @@ public final class KeeperStream implements LiveStream {
         foldSoonThrough = newest();
         changed();
         stored();
+    }
+
+    /** Notes that Redis has lost some of the events up to this one, and asks for their fold. */
+    public void redisLacks(Position through) {
+        Position unused = redisLacksThrough.accumulateAndGet(through, Position::max);
+        foldSoon();
     }
 
     /** The position up to which order became final in all stripes before the window was over, because memory or Redis was short. */

@@ -161,6 +161,11 @@ public interface LiveStream {
         return Position.ZERO;
     }
 
+    /** The position up to which Redis was found to lack events that this process has; {@link Position#ZERO} if it never was. */
+    default Position redisLacksThrough() {
+        return Position.ZERO;
+    }
+
     /** True if the event loops of all its keepers were alive within this many milliseconds. Otherwise memory may be stale. */
     default boolean isKept(long withinMs) {
         return true;

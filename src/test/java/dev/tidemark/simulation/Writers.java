@@ -58,6 +58,9 @@ final class Writers {
 
     private long numbers;
 
+    /** False if no append asks for {@code ack=archived}. */
+    boolean mayAwaitArchive = true;
+
     Writers(World world, Site site, Model model) {
         this.world = world;
         this.site = site;
@@ -301,7 +304,7 @@ final class Writers {
                 request.producer,
                 null,
                 "client#" + world.random.nextInt(9),
-                request.stream.kind != StreamKind.WINDOWED && world.oneIn(8),
+                mayAwaitArchive && request.stream.kind != StreamKind.WINDOWED && world.oneIn(8),
                 false,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,

@@ -1,6 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
-import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogCensus;
 import dev.tidemark.livelog.StripeAppender;
@@ -8,7 +8,6 @@ import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -35,6 +34,9 @@ public final class ForeignEntryCheck {
     private long surplus;
     /** Number of refused ordinals that the archive accounted for before the last look, which already found them missing. */
     private long voidedSeen;
+
+    /** True once a look has found the ordinal missing that stands for a loss. */
+    private boolean hasSeenPassedOver;
 
     private boolean looking;
     private long searchAtNs;
@@ -92,6 +94,11 @@ public final class ForeignEntryCheck {
         }
         // Ordinals of refused appends that the last look may not have found missing.
         long leftOut = voided.count() + voided.archivedCount() - voidedSeen;
+        long passedOver = context.published.passedOver;
+        if (!hasSeenPassedOver && census.firstOrdinal() < passedOver && passedOver < census.lastOrdinal()) {
+            hasSeenPassedOver = true;
+            leftOut++;
+        }
         boolean fewer = census.surplus() < surplus - leftOut;
         surplus = Math.min(surplus, census.surplus());
         if (fewer || !lacksAnEnd(census, lastOrdinal)) {
@@ -104,12 +111,12 @@ public final class ForeignEntryCheck {
 
     /** True if the live log began behind the oldest unfolded event, or ended before the newest one. */
     private boolean lacksAnEnd(LiveLogCensus census, long lastOrdinal) {
-        long unfolded = memory.archivedOrdinal() + 1;
-        for (OrdinalRange refused : voided.all().stream()
-                .sorted(Comparator.comparingLong(OrdinalRange::first))
-                .toList()) {
-            unfolded = refused.first() <= unfolded ? Math.max(unfolded, refused.last() + 1) : unfolded;
+        OrdinalSet needless = OrdinalSet.through(memory.archivedOrdinal());
+        needless.addAll(voided.all());
+        if (context.published.passedOver > 0) {
+            needless.add(context.published.passedOver);
         }
+        long unfolded = needless.through() + 1;
         boolean oldestGone = census.length() > 0 && census.firstOrdinal() > unfolded;
         boolean newestGone = census.lastOrdinal() < lastOrdinal && lastOrdinal >= unfolded;
         return oldestGone || newestGone;

@@ -252,7 +252,7 @@ public final class StripeMemory {
             context.loop.counters.lateRescued.add(event.late() ? 1 : 0);
         }
         frontier().acknowledged(event);
-        lastEvent = event.id();
+        lastEvent = Position.max(lastEvent, event.id());
         // Unfolded events that a start finds may have lower ordinals than folded ones.
         lastOrdinal = Math.max(lastOrdinal, event.ordinal());
     }
@@ -324,10 +324,10 @@ public final class StripeMemory {
 
     /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
     void foldSoon() {
-        if (hasUnfolded() && stream.foldSoonThrough().compareTo(watermark) <= 0) {
+        if (lastEvent.isAfter(watermark) && !stream.redisLacksThrough().isAfter(watermark)) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
-        stream.foldSoon();
+        stream.redisLacks(Position.max(lastEvent, watermark));
     }
 
     /** Lets the events in the acceptance window be folded now. Only for a loss that is certain, because it makes other events late. */

@@ -148,7 +148,7 @@ public final class TierSync {
     /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
-    /** The visited streams that are {@link #urgent}. On the worker for uploads. */
+    /** The visited streams whose events were folded in a hurry. On the worker for uploads. */
     private final Set<LiveStream> hurried = new LinkedHashSet<>();
 
     /** Time of the last beat that reached the tier, or of the start. */
@@ -417,9 +417,11 @@ public final class TierSync {
         trialAtNs = clock.monotonicNs() + TRIAL_NS;
     }
 
-    /** The streams with events that were folded in a hurry, such as those that Redis has lost. Only this disk may have them. */
+    /** The streams with events that Redis has lost, and that the tier lacks. Only this disk may have them. */
     static Stream<? extends LiveStream> urgent(Ports shard, SafeMark safe) {
-        return shard.streams().stream().filter(stream -> isUrgent(stream, safe));
+        return shard.streams().stream()
+                .filter(stream ->
+                        isUrgent(stream, safe) && stream.redisLacksThrough().isAfter(safe.of(stream.id())));
     }
 
     private static boolean isUrgent(LiveStream stream, SafeMark safe) {

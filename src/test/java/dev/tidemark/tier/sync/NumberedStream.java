@@ -141,6 +141,11 @@ public final class NumberedStream implements LiveStream {
     }
 
     @Override
+    public Position redisLacksThrough() {
+        return foldSoonThrough();
+    }
+
+    @Override
     public Future<Void> open() {
         return Future.failedFuture("only the simulation opens this stream");
     }

@@ -1,0 +1,36 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A hand-over fails, and its node warns, only if the tier lacks events that Redis has lost. */
+class HandOverWarningTest {
+    @TempDir
+    Path work;
+
+    @ParameterizedTest
+    @CsvSource({"finish,true", "event after a gap,true", "loss,false"})
+    void onlyALossFailsAHandOverWithoutTheTier(String before, boolean isInOrder) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+            History stream = scene.create(before.equals("finish") ? StreamKind.FINISHING : StreamKind.QUIET);
+            if (before.equals("event after a gap")) {
+                scene.site.kill(false);
+                scene.emptyRedis();
+                scene.site.start();
+            }
+            scene.append(stream);
+            scene.world.failingRequestsPercent = 100;
+            if (before.equals("loss")) {
+                scene.emptyRedis();
+            }
+            scene.site.run(2 * StreamKind.FINISHES_MS);
+            assertEquals(before.equals("finish"), scene.kept(stream).finish() != null);
+            Owner.OfNode node = (Owner.OfNode) scene.site.owner;
+            assertEquals(isInOrder, node.await("leaving", node.begin(() -> node.shards.stop(0, true))));
+        });
+    }
+}
