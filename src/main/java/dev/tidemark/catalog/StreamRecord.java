@@ -222,6 +222,11 @@ public record StreamRecord(
         return StreamSettings.DEFAULT.with(fixed);
     }
 
+    /** True for a member other than the head. Each attempt to create one has the same id, that of its head. */
+    public boolean followsAHead() {
+        return membership != null && !membership.isHead();
+    }
+
     public int stripes() {
         return fixed().stripes();
     }

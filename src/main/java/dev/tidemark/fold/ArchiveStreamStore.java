@@ -109,7 +109,8 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                 .compose(written -> {
                     found(stream);
                     return liveLog.create(record.id(), record.stripes(), RecordText.description(record))
-                            .recover(failure -> undo(record, failure));
+                            .recover(failure ->
+                                    record.followsAHead() ? undoNow(record, failure) : undo(record, failure));
                 });
     }
 
@@ -154,6 +155,16 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                     fold.of(record.id()).later(REMOVE_RETRY_MS, () -> removeInBackground(record));
                     return Future.failedFuture(asProblem(failure));
                 });
+    }
+
+    /**
+     * Undoes a creation whose next attempt has the same id. So this leaves no tombstone and nothing for later. Redis gets no deletion either,
+     * because that could arrive late.
+     */
+    private Future<Void> undoNow(StreamRecord record, Throwable failure) {
+        known.remove(record.id());
+        return written(record, () -> records.remove(record.id()))
+                .transform(gone -> Future.failedFuture(asProblem(failure)));
     }
 
     /** A failed creation of keys, as the client gets it. */

@@ -11,6 +11,8 @@ import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads the next slice in id order from the live logs of all stripes, if memory doesn't hold the slice any more. For example, memory was
@@ -18,6 +20,7 @@ import java.util.TreeMap;
  * most, plus the time that ids may be ahead of the clock. So the live logs are read that far beyond the slice.
  */
 final class LiveMerge {
+    private static final Logger LOG = LoggerFactory.getLogger(LiveMerge.class);
     private static final int REDIS_PAGE = 500;
 
     private final LiveLogReader reader;
@@ -27,6 +30,7 @@ final class LiveMerge {
     private final TreeMap<Position, Found> found = new TreeMap<>();
     private Position through;
     private long bytes;
+    private boolean hasWarned;
 
     private record Found(int stripe, Event event) {}
 
@@ -65,6 +69,13 @@ final class LiveMerge {
                     for (Event event : page.events()) {
                         if (known.add(event.ordinal())) {
                             take(stripe, event);
+                        } else if (event.id().isAfter(after) && !hasWarned) {
+                            hasWarned = true;
+                            LOG.warn(
+                                    "stripe {}: entry {} repeats the ordinal {}; such entries aren't folded",
+                                    stream.stripe(stripe),
+                                    event.entry(),
+                                    event.ordinal());
                         }
                     }
                     boolean beyond = page.last().ms() - behindMs > through.ms();

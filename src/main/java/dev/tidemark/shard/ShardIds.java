@@ -35,8 +35,13 @@ public final class ShardIds {
         /** Makes the reservation that was just written to the data directory known to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
-        /** Shuts out the late uploads of the previous owner, if Redis may have lost their events. Comes before any reservation. */
-        default Future<?> settleLoss() {
+        /**
+         * Shuts out the late uploads of earlier owners. Each start does that, because any opening of a stripe may find that Redis has lost
+         * their events. Comes before any reservation.
+         *
+         * @param suspectsLoss true if Redis may have lost whole streams too
+         */
+        default Future<?> fenceUploads(boolean suspectsLoss) {
             return Future.succeededFuture();
         }
 
@@ -94,8 +99,9 @@ public final class ShardIds {
 
     /** Begins to reserve ids. That passes a suspected loss on, and no later owner takes the loss for a new one. */
     Future<ShardIds> begin() {
-        Future<?> settled = before.doubt().isEmpty() ? Future.succeededFuture() : store.settleLoss();
-        return settled.onSuccess(done -> ids.begin()).map(this);
+        return store.fenceUploads(!before.doubt().isEmpty())
+                .onSuccess(done -> ids.begin())
+                .map(this);
     }
 
     /** Waits for the first attempt to reserve ids. The next owner would take a stream that is older than any reservation for a sign of a loss. */

@@ -10,39 +10,45 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ends of the streams in the tier, as a shard's owner listed them after Redis may have lost events. That owner numbers new events from
+ * The ends of the streams in the tier, as a shard's owner listed them. If Redis has lost events, that owner numbers new ones from
  * there. A segment of its predecessor may still be on its way, with other events under the same ordinals, and must never count.
  *
  * <p>The ends are the content of a claim ({@link TierOwner#fixEnds}). The keys are digests of folders, because a claim outlives deletions.
  *
  * <pre>
- * {"ends":{"5f0c…":"1790000000123-4","9b21…":"1790000000200-0"}}
+ * {"ends":{"5f0c…":"1790000000123-4","9b21…":"1790000000200-0"},"all":false,"digest":"77d3…"}
  * </pre>
  *
  * @param epoch number of that claim; it limits the segments of all earlier ones
+ * @param ofAllFolders true if a folder that the listing lacked counts as empty. Otherwise an operator can put a missing folder back
  */
-record EndsAfterLoss(long epoch, Map<String, Position> ends) {
-    static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of());
+record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolders) {
+    static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of(), false);
 
     /** The content of the claim. */
-    static String format(TierListing listing) {
+    static String format(TierListing listing, boolean ofAllFolders) {
         Map<String, Position> ends = new TreeMap<>();
         for (ObjectStore.Stored object : listing.objects()) {
             StreamObjects.Range range = rangeOf(object);
             if (range != null) {
-                ends.merge(key(object), range.through(), Position::max);
+                ends.merge(key(object, "/log/"), range.through(), Position::max);
+            } else if (StreamObjects.isRecord(object.name()) && object.name().contains("/stream/")) {
+                ends.putIfAbsent(key(object, "/stream/"), Position.ZERO);
             }
         }
         JsonObject json = new JsonObject();
         ends.forEach((key, end) -> json.put(key, end.entryId()));
-        return new JsonObject().put("ends", json).encode() + "\n";
+        return JsonObject.of("ends", json, "all", ofAllFolders, "digest", digest(json.encode()))
+                        .encode() + "\n";
     }
 
     /** {@link #NONE} if the text is damaged, because a wrong end would drop segments. */
     static EndsAfterLoss parse(long epoch, String text) {
         Map<String, Position> ends = new TreeMap<>();
         try {
-            if (!(new JsonObject(text).getValue("ends") instanceof JsonObject json)) {
+            JsonObject claim = new JsonObject(text);
+            if (!(claim.getValue("ends") instanceof JsonObject json)
+                    || (claim.containsKey("digest") && !digest(json.encode()).equals(claim.getValue("digest")))) {
                 return NONE;
             }
             for (Map.Entry<String, Object> entry : json) {
@@ -52,10 +58,10 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends) {
                 }
                 ends.put(entry.getKey(), end);
             }
+            return new EndsAfterLoss(epoch, ends, !Boolean.FALSE.equals(claim.getValue("all")));
         } catch (DecodeException damaged) {
             return NONE;
         }
-        return new EndsAfterLoss(epoch, ends);
     }
 
     /** True for a segment of an earlier owner that the listing didn't have. */
@@ -64,7 +70,8 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends) {
         return range != null
                 && range.epoch() != StreamObjects.EPOCH
                 && range.epoch() < epoch
-                && range.through().isAfter(ends.getOrDefault(key(object), Position.ZERO));
+                && range.through()
+                        .isAfter(ends.getOrDefault(key(object, "/log/"), ofAllFolders ? Position.ZERO : Position.MAX));
     }
 
     /** Null unless the object is a segment of a folder. Each owner's first upload shuts out the late segments of the shared queue. */
@@ -72,8 +79,12 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends) {
         return StreamObjects.isOfQueue(object.name()) ? null : StreamObjects.Range.of(object.name());
     }
 
-    private static String key(ObjectStore.Stored segment) {
-        String folder = segment.name().substring(0, segment.name().lastIndexOf("/log/"));
-        return UUID.nameUUIDFromBytes(folder.getBytes(StandardCharsets.UTF_8)).toString();
+    /** @param inner the folder that has the object, inside that of its stream */
+    private static String key(ObjectStore.Stored object, String inner) {
+        return digest(object.name().substring(0, object.name().lastIndexOf(inner)));
+    }
+
+    private static String digest(String text) {
+        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8)).toString();
     }
 }

@@ -9,9 +9,18 @@ import java.util.List;
  * @param sameLiveLog true if all owners had the same live log, as those in a cluster have; see {@code SegmentChain.of}
  */
 public record TierListing(List<ObjectStore.Stored> objects, boolean sameLiveLog) {
-    /** Lists a tier of any kind. Blocks. */
+    /** Lists a tier of any kind, without the segments that its next owner would leave out. Blocks. */
     public static TierListing of(ObjectStore store) throws IOException {
-        return of(store, TierOwner.wasAppointed(store));
+        List<ObjectStore.Stored> claims = TierOwner.claims(store);
+        if (!TierOwner.wasAppointed(claims)) {
+            return of(store, false);
+        }
+        EndsAfterLoss ends = TierOwner.fixedEnds(store, claims);
+        return new TierListing(
+                of(store, true).objects.stream()
+                        .filter(object -> !ends.isLate(object))
+                        .toList(),
+                true);
     }
 
     static TierListing of(ObjectStore store, boolean sameLiveLog) throws IOException {

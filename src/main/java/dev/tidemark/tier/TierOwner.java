@@ -83,7 +83,11 @@ public final class TierOwner {
 
     /** True if the last owner of a store was a shard's server. */
     static boolean wasAppointed(ObjectStore store) throws IOException {
-        return APPOINTED.matcher(last(claims(store))).matches();
+        return wasAppointed(claims(store));
+    }
+
+    static boolean wasAppointed(List<ObjectStore.Stored> claims) {
+        return APPOINTED.matcher(last(claims)).matches();
     }
 
     /** True once a {@link #check} has found a later claim. Any thread. */
@@ -106,16 +110,17 @@ public final class TierOwner {
 
     private TierListing list() throws IOException {
         TierListing all = TierListing.of(store, isAppointed());
+        EndsAfterLoss ends = isAppointed() ? fixedEnds(store, claims) : EndsAfterLoss.NONE;
         Map<Boolean, List<ObjectStore.Stored>> byLate =
-                all.objects().stream().collect(Collectors.partitioningBy(fixedEnds()::isLate));
+                all.objects().stream().collect(Collectors.partitioningBy(ends::isLate));
         late = byLate.getOrDefault(true, List.of());
         return new TierListing(byLate.getOrDefault(false, List.of()), all.sameLiveLog());
     }
 
     /** The newest ends among the claims that are kept. They are void if a successor took the same number, and so never saw them. */
-    private EndsAfterLoss fixedEnds() throws IOException {
+    static EndsAfterLoss fixedEnds(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
         long laterEpoch = 0;
-        for (int i = claims.size() - 1; isAppointed() && i >= Math.max(0, claims.size() - CLAIMS_KEPT); i--) {
+        for (int i = claims.size() - 1; i >= Math.max(0, claims.size() - CLAIMS_KEPT); i--) {
             ObjectStore.Stored claim = claims.get(i);
             long epoch = epochOf(claim.name());
             if (claim.bytes() > EMPTY.length() && !claim.name().endsWith(STOPPED) && epoch != laterEpoch) {
@@ -129,9 +134,11 @@ public final class TierOwner {
     /**
      * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Comes before any upload. The shard must have been ours in
      * Redis after {@link #succeed}, or this claim could outbid a successor's.
+     *
+     * @param ofAllFolders see {@link EndsAfterLoss}
      */
-    public void fixEnds() throws IOException {
-        String ends = EndsAfterLoss.format(Objects.requireNonNull(restored));
+    public void fixEnds(boolean ofAllFolders) throws IOException {
+        String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders);
         check();
         name = after(name, server);
         store.putText(name, ends, data.resolve("owner.part"));

@@ -466,11 +466,11 @@ class ShardIT {
             assertEquals(503, host.produce(1, "2").status());
             assertThrows(CompletionException.class, () -> owner(2));
             assertEquals(
-                    1,
+                    2,
                     new DirectoryStore(data.resolve("tier/shard-0"))
                             .list("owner/", "", 9)
                             .size(),
-                    "claims to the tier");
+                    "the claims of the first owner");
         }
     }
 

@@ -184,10 +184,13 @@ class ScriptedFaultsTest {
         world.time.host(() -> {
             try {
                 site.start();
+                // Streams begin young only once the shared queue is admitted.
+                site.run(1_000);
                 assertTrue(site.owner.await("the creation", writers.create(StreamKind.QUIET)));
                 History stream = model.look(StreamKind.QUIET);
                 assertTrue(site.owner.await("an append", writers.append(stream)));
                 assertTrue(site.owner.await("a fold", writers.fold(stream)));
+                writers.mayAwaitArchive = false;
                 assertTrue(site.owner.await("a flood", writers.flood(stream)));
                 site.run(5_000);
                 Map<String, byte[]> folder = new TreeMap<>(world.bucket.subMap("s/quiet/", "s/quiet0"));

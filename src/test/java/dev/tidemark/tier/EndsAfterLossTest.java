@@ -49,13 +49,27 @@ class EndsAfterLossTest {
         String early = upload("a", 10, 1);
         TierOwner second = claim(2);
         assertEquals(List.of(early), listed(second));
-        second.fixEnds();
+        second.fixEnds(true);
         List<String> late = List.of(upload("a", 20, 1), upload("b", 5, 1));
         String own = upload("c", 30, second.begin(second.newest()));
 
         TierOwner third = claim(3);
         assertEquals(List.of(early, own), listed(third));
         assertEquals(late, third.outdated());
+        assertEquals(third.listForRestore(), TierListing.of(store), "other readers see the same");
+    }
+
+    @Test
+    void withoutASuspectedLossAMissingFolderCanBePutBack() throws IOException {
+        claim(1);
+        String record = new StreamObjects("s/a/1/").record(1, 1);
+        store.objects.put(record, new byte[1]);
+        TierOwner second = claim(2);
+        assertEquals(List.of(record), listed(second));
+        second.fixEnds(false);
+        upload("a", 20, 1);
+        String back = upload("b", 5, 1);
+        assertEquals(List.of(record, back), listed(claim(3)));
     }
 
     @Test
@@ -66,7 +80,7 @@ class EndsAfterLossTest {
         String late = upload("a", 20, 1);
         TierOwner third = new TierOwner(store, "node", 3, data);
         String seen = third.newest();
-        second.fixEnds();
+        second.fixEnds(true);
         third.succeed(seen);
 
         assertThrows(IOException.class, second::check);
@@ -80,7 +94,7 @@ class EndsAfterLossTest {
         assertEquals(List.of(), listed(first));
         TierOwner second = claim(2);
 
-        assertThrows(IOException.class, first::fixEnds);
+        assertThrows(IOException.class, () -> first.fixEnds(true));
         second.check();
     }
 
@@ -93,12 +107,15 @@ class EndsAfterLossTest {
                 objects.add(new ObjectStore.Stored(
                         segment("s" + random.nextInt(5), 1 + random.nextInt(1_000), 1 + random.nextInt(3)), 1));
             }
-            String text = EndsAfterLoss.format(new TierListing(objects, true));
+            String text = EndsAfterLoss.format(new TierListing(objects, true), true);
             EndsAfterLoss ends = EndsAfterLoss.parse(4, text);
             ObjectStore.Stored beyond = new ObjectStore.Stored(segment("s" + random.nextInt(5), 1_001, 3), 1);
 
             assertFalse(objects.stream().anyMatch(ends::isLate), "seed " + seed);
             assertTrue(ends.isLate(beyond), "seed " + seed);
+            char[] flipped = text.toCharArray();
+            flipped[random.nextInt(flipped.length)] ^= (char) (1 << random.nextInt(7));
+            assertFalse(objects.stream().anyMatch(EndsAfterLoss.parse(4, new String(flipped))::isLate), "seed " + seed);
             String cut = text.substring(0, random.nextInt(text.length() - 1));
             assertEquals(EndsAfterLoss.NONE, EndsAfterLoss.parse(4, cut), "seed " + seed);
         }

@@ -25,7 +25,6 @@ import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -73,14 +72,11 @@ public final class Interim implements ArchivedState, RecordStore {
         EndText found = table.of(stream.id());
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
-        boolean mayHide = found != null && found.copied().isBefore(archived.watermark());
+
         // Without the key, nothing tells which ordinals the tier has above the end. Only idle streams have no key.
         boolean needsKey = !table.has(stream.id());
-        Future<Boolean> hidesLoss = !mayHide && !needsKey
-                ? Future.succeededFuture(false)
-                : reader.state(stream.stripe(stripe))
-                        .map(key -> (needsKey && !key.exists())
-                                || (mayHide && hidesLoss(Objects.requireNonNull(found), key)));
+        Future<Boolean> hidesLoss =
+                reader.state(stream.stripe(stripe)).map(key -> (needsKey && !key.exists()) || hidesLoss(found, key));
         Future<LiveLogPage> range = reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1);
         return Future.all(hidesLoss, range)
                 .map(both -> range.result())
@@ -96,12 +92,12 @@ public final class Interim implements ArchivedState, RecordStore {
     }
 
     /**
-     * True if Redis has lost events that the end counts, and that the tier may lack. An opening would take them for archived, and its fence
-     * would remove the mark by which the next owner sees the loss.
+     * True if Redis has lost events of which only the tier can tell. If the end counts them, an opening would take them for archived, and its
+     * fence would remove the mark of the loss. Otherwise it would give their ordinals again, while a segment with them may still arrive.
      */
-    static boolean hidesLoss(EndText end, LiveLogState key) {
-        Finish finish = end.end().finish();
-        Position held = Position.max(end.copied(), key.last());
+    static boolean hidesLoss(@Nullable EndText end, LiveLogState key) {
+        Finish finish = end == null ? null : end.end().finish();
+        Position held = Position.max(end == null ? Position.ZERO : end.copied(), key.last());
         return (finish != null && finish.id().isAfter(held))
                 || (!Mint.isFence(key.lastGenerated()) && key.lastGenerated().isAfter(held));
     }
@@ -153,7 +149,12 @@ public final class Interim implements ArchivedState, RecordStore {
         StreamRecord record = stream.record();
         return admin.create(record.id(), record.stripes(), RecordText.description(record))
                 .recover(failure ->
-                        remove(record).compose(undone -> Future.failedFuture(ArchiveStreamStore.asProblem(failure))));
+                        undo(record).compose(undone -> Future.failedFuture(ArchiveStreamStore.asProblem(failure))));
+    }
+
+    /** A deletion could arrive late, and the next attempt of a member has the same keys. */
+    private Future<Void> undo(StreamRecord record) {
+        return record.followsAHead() ? Future.succeededFuture() : remove(record);
     }
 
     @Override

@@ -38,7 +38,7 @@ record ClusterState(Vertx vertx, Found found, FormatGate formats, Function<Stora
     }
 
     @Override
-    public Future<?> settleLoss() {
+    public Future<?> fenceUploads(boolean suspectsLoss) {
         TierOwner owner = found.tierOwner();
         return owner == null
                 ? Future.succeededFuture()
@@ -46,7 +46,7 @@ record ClusterState(Vertx vertx, Found found, FormatGate formats, Function<Stora
                         .liveLog()
                         .confirmClaim()
                         .compose(ours -> TierStart.onWorker(vertx, () -> {
-                            owner.fixEnds();
+                            owner.fixEnds(suspectsLoss);
                             return owner;
                         }));
     }

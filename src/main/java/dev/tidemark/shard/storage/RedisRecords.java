@@ -48,7 +48,14 @@ final class RedisRecords implements RecordStore {
 
     @Override
     public Future<Void> create(CatalogEntry stream) {
-        return local.create(stream);
+        return stream.record().followsAHead() ? written(() -> createMember(stream), false) : local.create(stream);
+    }
+
+    /** Nothing takes the creation of a member back in Redis, so one without an answer must be repeated. Fails with Redis's own failure for that. */
+    private Future<Void> createMember(CatalogEntry member) {
+        return local.create(member)
+                .recover(failure -> Future.failedFuture(
+                        failure.getCause() instanceof LiveLogException ofRedis ? ofRedis : failure));
     }
 
     @Override
@@ -100,6 +107,9 @@ final class RedisRecords implements RecordStore {
      */
     private Future<Void> written(Supplier<Future<Void>> write, boolean inDoubt) {
         return write.get().recover(failure -> {
+            if (failure instanceof Problem) {
+                return Future.failedFuture(failure);
+            }
             Kind kind = failure instanceof LiveLogException typed ? typed.kind() : Kind.UNKNOWN;
             boolean unknown = inDoubt || !kind.notExecuted();
             if (unknown && kind.retryable() && !liveLog.isClosed() && !liveLog.isFenced()) {

@@ -11,7 +11,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.PriorityQueue;
+import java.util.TreeMap;
 
 /**
  * The segments of a stream that count, in rising order. Segments may overlap: a longer one takes the place of a shorter one, and an older
@@ -38,6 +40,35 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         if (all.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
             return ofNewestOwner(all);
         }
+        SegmentChain chain = longest(all, sameLiveLog);
+        NavigableMap<Position, Long> begins = new TreeMap<>();
+        all.forEach(part -> begins.merge(part.range.after(), part.range.epoch(), Math::max));
+        for (Part part : chain.parts) {
+            if (wasUnseen(part.range, begins)) {
+                List<Part> others =
+                        all.stream().filter(other -> !other.equals(part)).toList();
+                SegmentChain without = longest(others, sameLiveLog).behind(part.range.after());
+                if (without.unbroken(part.range.after()).covers(part)) {
+                    return of(others, sameLiveLog);
+                }
+            }
+        }
+        return chain;
+    }
+
+    /**
+     * True if a later owner went on from the middle of a segment, which must have arrived after that owner's listing. After a loss, such a
+     * segment has other events under that owner's ordinals.
+     *
+     * @param begins the highest epoch that begins a segment at each position
+     */
+    private static boolean wasUnseen(Range range, NavigableMap<Position, Long> begins) {
+        return range.through().isAfter(range.after())
+                && begins.subMap(range.after(), false, range.through(), false).values().stream()
+                        .anyMatch(epoch -> epoch > range.epoch());
+    }
+
+    private static SegmentChain longest(Collection<Part> all, boolean sameLiveLog) {
         Deque<Part> left = new ArrayDeque<>(all.stream()
                 .sorted(Comparator.comparing(part -> part.range.after()))
                 .toList());
