@@ -27,6 +27,8 @@ http:
   idle_timeout: 60s
   # Longest wait of a long poll at /v1/stream/ (docs/durable-streams.md). 100ms to 5m.
   long_poll: 20s
+  # true: reads at /v1/stream/ are no-store, so that a user's data stays in no browser's cache.
+  no_store: false
   # Interval of WebSocket pings. A client that doesn't respond within another interval is disconnected. 500ms to 5m.
   websocket_ping: 20s
   # Compress events for WebSocket clients that offer it (permessage-deflate). An event is compressed once for all of them that
@@ -169,7 +171,8 @@ limits:
   # Maximum body of one request, decoded. From limits.event_bytes to 256MiB.
   body_bytes: 16MiB
   # Maximum events in one request. 1 to 100000.
-  batch_events: 10000
+  # auto: 10000, and more in an array at /v1/stream/ (docs/durable-streams.md).
+  batch_events: auto
   # Connections at the same time. Above that, long-idle connections of clients that have many are closed first.
   # auto: 80 % of the limit for open files (ulimit -n) less 512, but at least 100, and at most one for each 16 KiB of heap.
   # With resp.port, a quarter of them is for Redis clients.

@@ -129,8 +129,28 @@ async function forgotten() {
   assert.deepEqual(await stored('forgotten'), [0]);
 }
 
+/**
+ * Writes values with a default producer, and reads them back.
+ * @param {string} name
+ * @param {unknown[]} values
+ * @param {boolean} live false to read with one request
+ */
+async function roundTrip(name, values, live = false) {
+  const handle = await DurableStream.create({ url: at(name), contentType: 'application/json' });
+  const producer = new IdempotentProducer(handle, 'p');
+  for (const value of values) producer.append(JSON.stringify(value));
+  await producer.flush();
+  const read = await (await stream({ url: at(name), live })).json();
+  assert.equal(read.length, values.length);
+  assert.deepEqual(read, values);
+}
+
+const burst = () => roundTrip('burst', Array.from({ length: 50_000 }, (_, n) => ({ n })));
+const history = () => roundTrip('history', Array.from({ length: 105 }, (_, n) => `${n}`.padEnd(100_000)));
+const manyValues = () => roundTrip('many', Array.from({ length: 140_000 }, (_, n) => ({ n })), true);
+
 setTimeout(() => assert.fail('a case hangs'), 120_000).unref();
-for (const run of [client, aiSdk, tanStack, overtaking, forgotten]) {
+for (const run of [client, aiSdk, tanStack, overtaking, forgotten, burst, history, manyValues]) {
   await run();
   console.log(run.name);
 }

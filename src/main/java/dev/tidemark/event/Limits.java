@@ -7,8 +7,9 @@ package dev.tidemark.event;
  * @param bodyBytesMax greatest decoded body of one request
  * @param batchEventsMax most events in one request
  * @param pageBytesMax greatest answer that isn't streamed; a longer one ends early and says so
+ * @param arrayValuesMax most values in one array of the Durable Streams protocol, whose clients count only bytes
  */
-public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, int pageBytesMax) {
+public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, int pageBytesMax, int arrayValuesMax) {
     public static final int STREAM_NAME_BYTES_MAX = 200;
     public static final int CONTENT_TYPE_BYTES_MAX = 200;
     public static final int JSON_DEPTH_MAX = 500;
@@ -35,6 +36,9 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
     /** Greatest event that the archive can hold: an excerpt takes at most a quarter of a block, header included. */
     public static final int EVENT_BYTES_CEILING = (16 << 20) - (64 << 10);
 
+    /** Most values that the protocol's producer puts into a batch: 1 MiB of single digits. */
+    public static final int ARRAY_VALUES_CEILING = 1 << 20;
+
     public static final Limits DEFAULT = new Limits(1 << 20, 16 << 20, 10_000, 16 << 20);
 
     public Limits {
@@ -42,6 +46,11 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
         check("limits.body_bytes", bodyBytesMax, eventBytesMax, 256 << 20);
         check("limits.batch_events", batchEventsMax, 1, 100_000);
         check("page_max_bytes", pageBytesMax, 4L * eventBytesMax / 3 + 4096, 1 << 30);
+    }
+
+    /** Limits with the same number of events for all routes. */
+    public Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, int pageBytesMax) {
+        this(eventBytesMax, bodyBytesMax, batchEventsMax, pageBytesMax, batchEventsMax);
     }
 
     private static void check(String key, long value, long min, long max) {

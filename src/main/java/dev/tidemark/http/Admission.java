@@ -42,8 +42,8 @@ final class Admission {
     private static final String PREFLIGHT_HEADERS = "Content-Type, Content-Encoding, Accept, Authorization, Event-Time,"
             + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID, "
             + MeantStream.HEADER;
-    /** The attributes of a CloudEvent, whose names are free. */
-    private static final Pattern CLOUD_EVENT_HEADER = Pattern.compile("(?i)\\bce-[a-z0-9]+");
+    /** An allowed page may send any header: those of tracing, and the attributes of a CloudEvent, have free names. */
+    private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
 
     private static final String EXPOSED_HEADERS = "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time";
 
@@ -279,15 +279,15 @@ final class Admission {
         if (preflight) {
             var headers = exchange.response.headers();
             headers.set("access-control-allow-methods", PREFLIGHT_METHODS);
-            String asked = String.valueOf(exchange.request.getHeader("access-control-request-headers"));
-            String attributes = CLOUD_EVENT_HEADER
+            String asked = String.join(",", exchange.request.headers().getAll("access-control-request-headers"));
+            String others = HEADER_NAME
                     .matcher(asked)
                     .results()
                     .map(name -> ", " + name.group())
                     .collect(Collectors.joining());
             headers.set(
                     "access-control-allow-headers",
-                    PREFLIGHT_HEADERS + (exchange.target.isDurable() ? ", " + DurableHeaders.ALLOWED : attributes));
+                    PREFLIGHT_HEADERS + (exchange.target.isDurable() ? ", " + DurableHeaders.ALLOWED : "") + others);
             headers.set("access-control-max-age", "600");
             exchange.empty(204);
         }

@@ -112,7 +112,7 @@ public final class HttpEdge extends VerticleBase {
         follow = new FollowRoutes(backend, limits, options, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
         liveReads = new LiveReads(limits, follow.figures, options.timeouts(), clock);
-        DurableRoutes durable = new DurableRoutes(backend, liveReads, options.limits(), figures);
+        DurableRoutes durable = new DurableRoutes(backend, liveReads, options, figures);
         routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), figures, clock);
     }
 

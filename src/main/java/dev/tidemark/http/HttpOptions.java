@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param webSocketCompression true if events are compressed for WebSocket clients that offer it
  * @param tls certificates; null for plain HTTP
  * @param timeouts time limits
+ * @param noStore true if browsers may keep no copy of a read of the Durable Streams protocol
  */
 public record HttpOptions(
         String host,
@@ -30,7 +31,8 @@ public record HttpOptions(
         int subscriberBufferBytes,
         boolean webSocketCompression,
         @Nullable Certificates tls,
-        Timeouts timeouts) {
+        Timeouts timeouts,
+        boolean noStore) {
     public static final int REQUEST_LINE_BYTES_MAX = 4096;
     /** Longest WebSocket message that a client may send. */
     public static final int CLIENT_MESSAGE_BYTES_MAX = 64 << 10;
@@ -55,7 +57,8 @@ public record HttpOptions(
                 subscriberBufferBytes,
                 webSocketCompression,
                 encrypted && tls != null ? new Certificates(tls.certificate(), tls.key(), null) : null,
-                timeouts);
+                timeouts,
+                noStore);
     }
 
     /**

@@ -79,7 +79,8 @@ final class BodyReading {
         return Optional.ofNullable(Gunzip.decodeUpTo(sent, bytesMax)).map(parse);
     }
 
-    private <T> Future<T> inTurn(long bytes, Callable<T> work) {
+    /** Runs work on a body of so many bytes, on a worker. */
+    <T> Future<T> inTurn(long bytes, Callable<T> work) {
         Callable<T> careful = () -> {
             try {
                 return work.call();

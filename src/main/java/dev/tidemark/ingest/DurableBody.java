@@ -6,6 +6,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.event.json.MalformedBody;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.BodyParser;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class DurableBody {
 
     DurableBody(Limits limits) {
         this.limits = limits;
-        parser = new BodyParser(limits);
+        parser = new BodyParser(limits, limits.arrayValuesMax());
     }
 
     /**
@@ -40,6 +41,26 @@ final class DurableBody {
         return type.equals(ContentType.JSON) ? values(ONE_VALUE.decode(body)) : pieces(ContentType.isText(type), body);
     }
 
+    /** Number of events that parsing makes of an array with more than other routes take; 0 for any other body. */
+    int valuesIfMany(String type, byte[] sent) {
+        if (!type.equals(ContentType.JSON) || sent.length <= 2 * limits.batchEventsMax()) {
+            return 0;
+        }
+        byte[] body = ONE_VALUE.decode(sent);
+        JsonScanner scanner = new JsonScanner(body);
+        int values = 0;
+        try {
+            int at = scanner.space(0, body.length);
+            while (at < body.length && body[at] == (values == 0 ? '[' : ',') && values < limits.arrayValuesMax()) {
+                at = scanner.space(scanner.value(scanner.space(at + 1, body.length), body.length), body.length);
+                values++;
+            }
+        } catch (MalformedBody ignored) {
+            // Parsing stops at the same place, and names the fault.
+        }
+        return values > limits.batchEventsMax() ? values : 0;
+    }
+
     private List<NewEvent> values(byte[] body) {
         JsonScanner scanner = new JsonScanner(body);
         int start = scanner.space(0, body.length);
@@ -48,7 +69,8 @@ final class DurableBody {
         }
         if (!scanner.isOneValue(start, body.length)) {
             // Alone, each element may be good, and so may a second array.
-            var unused = parser.parse(ELEMENTS, body, Event.NO_TIME);
+            BodyParser checking = valuesIfMany(ContentType.JSON, body) > 0 ? parser : new BodyParser(limits);
+            var unused = checking.parse(ELEMENTS, body, Event.NO_TIME);
             throw new Problem(
                     Problem.Kind.BAD_BODY, "the body must be exactly one JSON value; put several into one array");
         }

@@ -11,12 +11,11 @@ import dev.tidemark.event.ProducerRequest;
 import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.ingest.body.BodyFormat;
-import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
@@ -26,6 +25,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,20 +39,31 @@ public final class DurableWrites {
     /** Longest wait of a producer's request for its number 0, which a client sends at the same moment. */
     private static final long FIRST_WAIT_MS = 5_000;
 
+    /** Longest wait of a producer's request for room. The official producer repeats no refused batch, and loses all that follow. */
+    private static final long ROOM_WAIT_MS = 30_000;
+
+    private static final long ROOM_PAUSE_MS = 1_000;
     private static final long PAUSE_MS_MIN = 5;
     private static final long PAUSE_MS_MAX = 100;
 
     /** The protocol takes a repeated number for a repeat, whatever its body is. */
     private static final BodyHash ANY_BODY = BodyHash.of();
 
-    private static final BodyFormat BYTES = new BodyFormat(BodyFormat.Form.RAW, ContentType.OCTET_STREAM);
     private static final ExpectedEnd EMPTY = new ExpectedEnd(null, Position.ZERO);
 
     private final Streams streams;
     private final StreamWriter writer;
-    private final BodyReading reading;
-    private final DurableBody bodies;
+    private final DurableBatches batches;
     private final EventLoop.Current loops;
+
+    /** The requests with number 0 that have come, and have no outcome yet. */
+    private final Map<Epoch, Future<?>> firsts = new ConcurrentHashMap<>();
+
+    private record Epoch(StreamId stream, String producer, long number) {
+        Epoch(LiveStream stream, Producer producer) {
+            this(stream.id(), producer.id(), producer.epoch());
+        }
+    }
 
     /**
      * The lifetime that a creation asks for. Each part is {@link Units#NONE} if it isn't wanted.
@@ -70,9 +82,8 @@ public final class DurableWrites {
     DurableWrites(Streams streams, StreamWriter writer, BodyReading reading, Limits limits, EventLoop.Current loops) {
         this.streams = streams;
         this.writer = writer;
-        this.reading = reading;
         this.loops = loops;
-        bodies = new DurableBody(limits);
+        batches = new DurableBatches(reading, limits);
     }
 
     /** The type in which a stream is read and written. */
@@ -121,12 +132,13 @@ public final class DurableWrites {
     public Future<Streams.Created> create(DurableRequest request, Lifetime lifetime, boolean byManager) {
         String sent = request.contentType();
         String type = sent == null || sent.isBlank() ? ContentType.OCTET_STREAM : ContentType.normalize(sent);
-        return events(request, type)
-                .compose(data -> streams.createIfAbsent(request.name(), settings(type, lifetime), byManager)
-                        .compose(there -> {
-                            checkSame(there.stream(), type, lifetime);
-                            return begin(there, request, data).map(there);
-                        }));
+        return batches.of(request, type)
+                .compose(batch ->
+                        batch.lend(data -> streams.createIfAbsent(request.name(), settings(type, lifetime), byManager)
+                                .compose(there -> {
+                                    checkSame(there.stream(), type, lifetime);
+                                    return begin(there, request, data).map(there);
+                                })));
     }
 
     private static Map<Setting, Object> settings(String type, Lifetime lifetime) {
@@ -198,7 +210,7 @@ public final class DurableWrites {
         if (hasBody && type != null && !hasType(stream, type)) {
             return stream.open().compose(opened -> Future.failedFuture(unlessClosed(stream, otherType(stream, type))));
         }
-        return events(request, typeOf(stream)).compose(data -> {
+        Future<AppendResult> result = batches.of(request, typeOf(stream)).compose(data -> {
             if (data.isEmpty() && (hasBody || !request.closes())) {
                 throw BodyReading.storedNothing(new Problem(
                         Problem.Kind.BAD_BODY,
@@ -209,20 +221,28 @@ public final class DurableWrites {
                     ? append.send(0)
                     : streams.beginSequence(stream).compose(begun -> append.send(0));
         });
+        if (producer != null && producer.seq() == 0) {
+            Epoch epoch = new Epoch(stream, producer);
+            firsts.put(epoch, result);
+            result.onComplete(done -> firsts.remove(epoch, result));
+        }
+        return result;
     }
 
-    /** A checked append. It is sent again while its producer's number 0 may still come. */
+    /** A checked append. It is sent again while its producer's number 0 may still come, or room for a producer. */
     private final class Append {
         private final LiveStream stream;
         private final DurableRequest request;
-        private final List<NewEvent> data;
+        private final DurableBatches.Batch data;
         private final @Nullable ProducerRequest once;
         private final WriterOrder order;
+        private final BooleanSupplier metLongArray = batches.watchLongArrays();
+        private long waitedForRoomMs;
 
         Append(
                 LiveStream stream,
                 DurableRequest request,
-                List<NewEvent> data,
+                DurableBatches.Batch data,
                 @Nullable Producer producer,
                 WriterOrder order) {
             this.stream = stream;
@@ -233,7 +253,7 @@ public final class DurableWrites {
         }
 
         Future<AppendResult> send(long waitedMs) {
-            return store(stream, request, data, once, null, order)
+            return data.lend(events -> store(stream, request, events, once, null, order))
                     .compose(this::stored, failure -> failed(failure, waitedMs));
         }
 
@@ -246,11 +266,21 @@ public final class DurableWrites {
         }
 
         private Future<AppendResult> failed(Throwable failure, long waitedMs) {
-            if (!(failure instanceof Problem gap) || gap.kind() != Problem.Kind.SEQ_GAP) {
+            boolean isBusy = is(Problem.Kind.OVERLOADED, failure)
+                    || (is(Problem.Kind.UNAVAILABLE, failure) && metLongArray.getAsBoolean() && stream.isOurs());
+            if (once != null && isBusy && waitedForRoomMs < ROOM_WAIT_MS) {
+                waitedForRoomMs += ROOM_PAUSE_MS;
+                return pause(ROOM_PAUSE_MS).compose(over -> send(waitedMs));
+            }
+            if (once == null || !(failure instanceof Problem gap) || gap.kind() != Problem.Kind.SEQ_GAP) {
                 return Future.failedFuture(failure);
             }
             if (stream.finish() != null || !Long.valueOf(0).equals(gap.fields().get("expected_seq"))) {
                 return Future.failedFuture(unlessClosed(stream, gap));
+            }
+            Future<?> first = firsts.get(new Epoch(stream, once.producer()));
+            if (first != null && !first.isComplete()) {
+                return first.transform(done -> send(waitedMs));
             }
             if (waitedMs >= FIRST_WAIT_MS) {
                 // A client would retry a 409 for ever, and send all its requests as number 0 after a 403.
@@ -260,10 +290,14 @@ public final class DurableWrites {
                                 + ". A producer is forgotten after a day without appends; begin a new epoch with 0")));
             }
             long pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, waitedMs));
-            Promise<Void> paused = Promise.promise();
-            var unused = loops.loop().schedule(pauseMs, paused::complete);
-            return paused.future().compose(over -> send(waitedMs + pauseMs));
+            return pause(pauseMs).compose(over -> send(waitedMs + pauseMs));
         }
+    }
+
+    private Future<Void> pause(long ms) {
+        Promise<Void> paused = Promise.promise();
+        var unused = loops.loop().schedule(ms, paused::complete);
+        return paused.future();
     }
 
     private Future<AppendResult> store(
@@ -288,18 +322,6 @@ public final class DurableWrites {
                         Map.of(),
                         order),
                 request.share());
-    }
-
-    private Future<List<NewEvent>> events(DurableRequest request, String type) {
-        try {
-            boolean packed = request.body().length() > 0 && Gunzip.isPacked(request.contentEncoding());
-            byte[] small = BodyReading.smallBody(BYTES, packed, request.body());
-            return small == null
-                    ? reading.onWorker(body -> bodies.events(type, body), packed, request.body(), request.share())
-                    : Future.succeededFuture(bodies.events(type, small));
-        } catch (Problem refused) {
-            return Future.failedFuture(BodyReading.storedNothing(refused));
-        }
     }
 
     private static boolean hasType(LiveStream stream, String type) {

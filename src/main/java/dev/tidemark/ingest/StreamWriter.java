@@ -293,7 +293,7 @@ final class StreamWriter {
         if (weight > BatchTurns.SMALL && share != null) {
             share.need(bytes + (long) EVENT_OVERHEAD_BYTES * events.size());
         }
-        return weight;
+        return Math.min(weight, BatchTurns.GREATEST);
     }
 
     /**

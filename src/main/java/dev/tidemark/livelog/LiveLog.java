@@ -66,6 +66,9 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Lets the connections that are made from now on pack batches, whenever {@code allowed} says so. */
     void packWhen(BooleanSupplier allowed);
 
+    /** The same for batches that are too long for an entry each. Until {@code allowed} says so, the longest are refused for now. */
+    default void packLongWhen(BooleanSupplier allowed) {}
+
     // ---- keys and records of streams
 
     /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */

@@ -33,6 +33,9 @@ public record BlockUse(boolean inArchive, String pack, boolean ownRedis) {
         } else if (pack.equals("auto")) {
             liveLog.packWhen(BlockUse::advise);
         }
+        if (!pack.equals("off")) {
+            liveLog.packLongWhen(gate::isOpen);
+        }
         if (hasBegun) {
             var unused = gate.isOpen();
         }

@@ -21,6 +21,7 @@ import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.DurableAt;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -131,6 +132,12 @@ class ProxiesIT {
     void belowAPath() throws Exception {
         try (Nginx nginx = new Nginx(dir, block(1))) {
             everythingWorksAt(nginx.url() + "/tm", "below");
+            DurableAt stream = new DurableAt(nginx.url() + "/tm", "notes/a%20b");
+            assertEquals(
+                    stream.url(),
+                    stream.put(DurableAt.TEXT, "", "Authorization", "Bearer " + token)
+                            .expect(201)
+                            .header("Location"));
         }
     }
 

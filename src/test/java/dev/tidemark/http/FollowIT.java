@@ -666,7 +666,17 @@ class FollowIT {
     @Test
     void compressionIsForClientsThatOfferItOnceItIsSwitchedOn() throws Exception {
         HttpOptions options = new HttpOptions(
-                "127.0.0.1", 0, List.of(), List.of(), EdgeFixture.SMALL, 8192, 1 << 20, true, null, EdgeFixture.SHORT);
+                "127.0.0.1",
+                0,
+                List.of(),
+                List.of(),
+                EdgeFixture.SMALL,
+                8192,
+                1 << 20,
+                true,
+                null,
+                EdgeFixture.SHORT,
+                false);
         try (EdgeFixture compressing = new EdgeFixture(options)) {
             FakeStream stream = compressing.reads.stream("s").withNumbers(100, 2_000);
             List<String> offers = List.of(

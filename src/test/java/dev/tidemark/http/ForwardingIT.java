@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
@@ -53,7 +54,8 @@ class ForwardingIT {
                     1 << 20,
                     true,
                     null,
-                    HttpOptions.Timeouts.DEFAULT),
+                    HttpOptions.Timeouts.DEFAULT,
+                    false),
             64L << 20,
             1_000,
             true);
@@ -356,5 +358,17 @@ class ForwardingIT {
             assertEquals(201, client.answer().status());
         }
         stopped.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aDurableEventStreamEndsInOrderWhenItsOwnerBreaksOff() throws Exception {
+        String whole = "event: data\ndata:1\n\nevent: control\ndata:{}\n\n";
+        String sent = whole + "event: data\ndata:2\n\nevent: con";
+        try (RawClient client = edge.raw()) {
+            playOwner(client, EdgeFixture.head("GET /v1/stream/s?offset=-1&live=sse"))
+                    .end(Buffer.buffer("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+                            + Integer.toHexString(sent.length()) + "\r\n" + sent + "\r\n"));
+            assertEquals(whole, client.answer().text());
+        }
     }
 }

@@ -104,7 +104,7 @@ class OriginIT {
                 "Access-Control-Request-Method: POST",
                 "Access-Control-Request-Headers: ce-id,ce-myextension,x-other");
         assertEquals("true", preflight.header(allows));
-        assertTrue(preflight.header("access-control-allow-headers").endsWith(", ce-id, ce-myextension"));
+        assertTrue(preflight.header("access-control-allow-headers").endsWith(", ce-id, ce-myextension, x-other"));
         assertEquals("", edge.get("/v1/streams/s/events", page).header(allows));
         assertEquals("", edge.ask("DELETE", "/v1/streams/s", page).header(allows));
     }

@@ -1,79 +1,145 @@
 package dev.tidemark.http.durable;
 
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.RequestHeader;
-import dev.tidemark.read.ReadPage;
+import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
+import io.vertx.core.Promise;
 import io.vertx.core.http.HttpHeaders;
 import java.util.function.Consumer;
 
-/** One response with the data after a reader's offset, up to the stream's end, an obstacle or a size. Used on the connection's event loop. */
+/**
+ * One response with the data after a reader's offset, up to the stream's end, an obstacle or a size. Its head names the last offset, so all
+ * data is collected first, within the memory for clients. Used on the connection's event loop.
+ */
 final class CatchUp {
-    /** A response ends with the page that reaches this size. */
-    private static final int DATA_BYTES = 1 << 20;
+    /** Enough data for a client that asks again. */
+    static final int PORTION_BYTES = 1 << 20;
+
+    /**
+     * A response of JSON that has a portion ends with the page that reaches so many values, also inside an append. The official client passes
+     * all values as the arguments of one call, which overflows the stack of Node.js at about 125,000.
+     */
+    private static final int VALUES_MAX = 110_000;
 
     private static final int PAGE_BYTES = 256 << 10;
 
+    /** Each use of a copy is checked with the server, because a stream may be deleted, or a token revoked. */
+    private static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
+
     private final Exchange exchange;
     private final Reader reader;
+    private final CharSequence caching;
+    private final long enoughBytes;
+    private final Lease room;
     private final Offset start;
     private final Data data;
+    private final Promise<CatchUp> collected = Promise.promise();
     private boolean upToDate;
+    private boolean lacksRestOfBody;
 
-    private CatchUp(Exchange exchange, Reader reader) {
-        this.exchange = exchange;
-        this.reader = reader;
+    private CatchUp(LiveRead.Asked asked, long enoughBytes, Lease room) {
+        exchange = asked.exchange();
+        reader = asked.reader();
+        caching = asked.options().noStore() ? "no-store" : REVALIDATE;
+        this.enoughBytes = enoughBytes;
+        this.room = room;
         start = reader.offset();
         data = reader.data();
     }
 
-    /** Reads the data, and hands it to {@code then}. A read that can't move is refused here. */
-    static void read(Exchange exchange, Reads reads, Reader reader, Consumer<CatchUp> then) {
-        ReadRequest request =
-                new ReadRequest(reader.after(), null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
-        exchange.on(
-                reads.scan(reader.stream.name(), request)
-                        .recover(failure -> Future.failedFuture(Reader.inProtocol(failure))),
-                scan -> new CatchUp(exchange, reader).next(scan, then));
+    /**
+     * Reads the data, and hands it to {@code then}. A read that can't move is refused here.
+     *
+     * @param wantedBytes the response ends with the append that reaches this size
+     */
+    static void read(LiveRead.Asked asked, long wantedBytes, Consumer<CatchUp> then) {
+        ClientMemory memory = asked.exchange().peer.intake.clients();
+        long enoughBytes = Math.max(PORTION_BYTES, Math.min(wantedBytes, memory.bytesMax() / 2));
+        long mostBytes = enoughBytes + asked.options().limits().bodyBytesMax() + memory.pageBytes(PAGE_BYTES);
+        Runnable rewind = asked.reader().mark();
+        Future<CatchUp> read = memory.collect(MemoryUse.READS, mostBytes, room -> {
+            rewind.run();
+            return new CatchUp(asked, enoughBytes, room).collect(asked.reads());
+        });
+        asked.exchange().on(read, whole -> whole.end(then));
     }
 
     /** The response to a reader that begins at the stream's end. */
     static void atTail(Exchange exchange, Reader reader, Tail tail) {
         tail.write(exchange.response.headers());
         exchange.response.headers().set(DurableHeaders.UP_TO_DATE, "true");
-        exchange.answer(200, reader.type, reader.data().end().buffer());
+        Data none = reader.data();
+        none.end();
+        exchange.answer(
+                200, DurableHeaders.present(exchange, reader.type), none.take().buffer());
     }
 
-    private void next(Reads.Scan scan, Consumer<CatchUp> then) {
-        exchange.on(exchange.page(PAGE_BYTES, 1, () -> scan.next(Limits.READ_JSON_MAX, PAGE_BYTES)), page -> {
-            if (!page.cursor().generation().equals(start.cursor().generation())) {
-                throw Problem.noStream(reader.stream.name());
+    private Future<CatchUp> collect(Reads reads) {
+        ReadRequest request =
+                new ReadRequest(reader.after(), null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        step(reads.scan(reader.stream.name(), request), this::next);
+        return collected.future();
+    }
+
+    /** Any failure must end the collection, which gives the room back. */
+    private <T> void step(Future<T> awaited, Consumer<T> then) {
+        exchange.onResult(awaited, result -> {
+            if (result.failed()) {
+                collected.tryFail(Reader.inProtocol(result.cause()));
+                return;
             }
-            reader.take(page.events(), page.gaps(), data);
-            exchange.keeps(data.length());
-            if (page.end() || reader.obstacle() != null || data.length() >= DATA_BYTES) {
-                end(page, then);
-            } else if (!exchange.answered()) {
-                exchange.later(() -> next(scan, then));
+            try {
+                then.accept(result.result());
+            } catch (RuntimeException failure) {
+                collected.tryFail(failure);
             }
         });
     }
 
-    private void end(ReadPage last, Consumer<CatchUp> then) {
+    private void next(Reads.Scan scan) {
+        if (exchange.answered()) {
+            throw new Problem(Problem.Kind.UNAVAILABLE, "the client has gone");
+        }
+        room.need(data.length() + exchange.peer.intake.clients().pageBytes(PAGE_BYTES));
+        step(scan.next(Limits.READ_JSON_MAX, PAGE_BYTES), page -> {
+            if (!page.cursor().generation().equals(start.cursor().generation())) {
+                throw Problem.noStream(reader.stream.name());
+            }
+            if (reader.take(page.events(), page.gaps(), data, enoughBytes) || reader.obstacle() != null) {
+                collected.complete(this);
+            } else if (page.end()) {
+                upToDate = page.bounded() && page.complete();
+                lacksRestOfBody = !upToDate && reader.mayBeInsideBody();
+                collected.complete(this);
+            } else if (data.events() >= VALUES_MAX
+                    && data.length() >= PORTION_BYTES
+                    && reader.type.equals(ContentType.JSON)) {
+                collected.complete(this);
+            } else {
+                exchange.later(() -> step(Future.succeededFuture(scan), this::next));
+            }
+        });
+    }
+
+    private void end(Consumer<CatchUp> then) {
         Reader.Obstacle obstacle = reader.obstacle();
-        upToDate = obstacle == null && last.bounded() && last.complete();
         if (upToDate) {
             reader.caughtUp();
         }
         upToDate |= reader.isClosed();
-        if (upToDate || hasData()) {
+        if (upToDate || (hasData() && !lacksRestOfBody)) {
             then.accept(this);
         } else if (obstacle != null) {
             obstacle.refuse(exchange);
@@ -100,10 +166,26 @@ final class CatchUp {
         writePlace().set(HttpHeaders.ETAG, tag);
         String known = RequestHeader.joined(exchange.request.headers(), RequestHeader.IF_NONE_MATCH);
         if (known != null && known.contains(tag)) {
-            exchange.unchanged(DurableRoutes.REVALIDATE);
+            exchange.unchanged(caching);
+            return;
+        }
+        data.end();
+        String type = DurableHeaders.present(exchange, reader.type);
+        if (Exchange.isSmall(data.length())) {
+            exchange.document(200, type, caching, data.take().buffer());
+        } else if (exchange.begin(Accept.JSON, data.length())) {
+            exchange.response.headers().set(HttpHeaders.CONTENT_TYPE, type).set(HttpHeaders.CACHE_CONTROL, caching);
+            writeOn();
+        }
+    }
+
+    private void writeOn() {
+        JsonOut piece = data.take();
+        exchange.keeps(data.length());
+        if (data.length() == 0) {
+            exchange.last(Accept.JSON, piece);
         } else {
-            exchange.document(
-                    200, reader.type, DurableRoutes.REVALIDATE, data.end().buffer());
+            exchange.piece(Accept.JSON, piece, this::writeOn);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.http.durable;
 
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.WriterOrder;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
@@ -26,6 +27,9 @@ public final class DurableHeaders {
                     + " Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, Producer-Seq, Producer-Expected-Seq,"
                     + " Producer-Received-Seq, Tidemark-Resume-Offset, ETag, Location, Retry-After";
 
+    /** The header with which a browser resumes an event stream. */
+    public static final String LAST_EVENT_ID = "Last-Event-ID";
+
     static final CharSequence NEXT_OFFSET = HttpHeaders.createOptimized("Stream-Next-Offset");
     static final CharSequence CURSOR = HttpHeaders.createOptimized("Stream-Cursor");
     static final CharSequence UP_TO_DATE = HttpHeaders.createOptimized("Stream-Up-To-Date");
@@ -36,6 +40,7 @@ public final class DurableHeaders {
     static final String TTL = "Stream-TTL";
     static final String EXPIRES_AT = "Stream-Expires-At";
 
+    private static final Pattern MARKUP = Pattern.compile("text/(html|xsl)|.*[/+]xml|multipart/.*");
     private static final Pattern SECONDS = Pattern.compile("0|[1-9]\\d{0,9}");
 
     private DurableHeaders() {}
@@ -46,6 +51,22 @@ public final class DurableHeaders {
         boolean tls = exchange.request.isSSL() || "https".equals(exchange.request.getHeader("X-Forwarded-Proto"));
         String origin = host == null ? "" : (tls ? "https://" : "http://") + host;
         exchange.response.headers().set(HttpHeaders.LOCATION, origin + exchange.target.path());
+    }
+
+    /** Keeps browsers from showing a writer's markup as a page of this server, and gives the content type for the data. */
+    static String present(Exchange exchange, String type) {
+        // Of a list of types, browsers take the last.
+        if (MARKUP.matcher(ContentType.base(type)).matches() || type.contains(",")) {
+            exchange.response.headers().set(HttpHeaders.CONTENT_DISPOSITION, "attachment");
+        }
+        if (!ContentType.isText(type) || !ContentType.withoutCharset(type).equals(type)) {
+            return type;
+        }
+        // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost.
+        MultiMap asked = exchange.request.headers();
+        boolean isOpened =
+                "document".equals(asked.get("Sec-Fetch-Dest")) || asked.contains("Upgrade-Insecure-Requests");
+        return isOpened ? type + "; charset=utf-8" : type;
     }
 
     static boolean closes(Exchange exchange) {

@@ -2,10 +2,10 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
-import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpFigures;
@@ -27,8 +27,6 @@ import java.util.function.Supplier;
 
 /** The requests of the protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
 public final class DurableRoutes {
-    /** Caching of data: each use is checked with the server, because a stream may be deleted, or a token revoked. */
-    static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
 
     private static final List<String> PARAMETERS = List.of("offset", "live", "cursor", "on_gap");
     private static final List<String> FORK_HEADERS =
@@ -40,14 +38,14 @@ public final class DurableRoutes {
     private final Ingest ingest;
     private final Reads reads;
     private final LiveReads live;
-    private final Limits limits;
+    private final HttpOptions options;
     private final HttpFigures figures;
 
-    public DurableRoutes(Backend backend, LiveReads live, Limits limits, HttpFigures figures) {
+    public DurableRoutes(Backend backend, LiveReads live, HttpOptions options, HttpFigures figures) {
         ingest = backend.ingest();
         reads = backend.reads();
         this.live = live;
-        this.limits = limits;
+        this.options = options;
         this.figures = figures;
     }
 
@@ -88,7 +86,7 @@ public final class DurableRoutes {
         boolean closes = DurableHeaders.closes(exchange);
         exchange.body.collect(
                 "limits.body_bytes",
-                limits.bodyBytesMax(),
+                options.limits().bodyBytesMax(),
                 (body, share) -> then.accept(
                         new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
     }
@@ -200,8 +198,10 @@ public final class DurableRoutes {
 
     private void read(Exchange exchange, StreamName name) {
         Parameters parameters = Parameters.among(exchange.target.query(), PARAMETERS);
-        String offset = parameters.text("offset");
         String mode = parameters.choice("live", "", "long-poll", SSE);
+        // An EventSource reconnects to its first URL.
+        String resumed = mode.equals(SSE) ? exchange.onlyHeader(DurableHeaders.LAST_EVENT_ID) : null;
+        String offset = resumed == null || resumed.isEmpty() ? parameters.text("offset") : resumed;
         boolean passesGaps =
                 parameters.choice("on_gap", "fail", "fail", "continue").equals("continue");
         if (offset == null && !mode.isEmpty()) {
@@ -212,15 +212,15 @@ public final class DurableRoutes {
         // A stream may be a web page, and browsers must run nothing in it.
         exchange.response.headers().set("content-security-policy", "default-src 'none'; sandbox");
         DurableWrites writes = ingest.durable(name);
-        Consumer<Reader> begin =
-                reader -> begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes));
+        Consumer<Reader> begin = reader ->
+                begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes, options));
         exchange.on(writes.find(name).compose(stream -> writes.renew(stream).map(stream)), stream -> {
             if (!NOW.equals(offset)) {
-                begin.accept(new Reader(stream, start, passesGaps));
+                begin.accept(new Reader(stream, start, passesGaps, options.limits()));
                 return;
             }
             exchange.on(Tail.of(stream, reads), tail -> {
-                Reader reader = new Reader(stream, tail.offset(), passesGaps);
+                Reader reader = new Reader(stream, tail.offset(), passesGaps, options.limits());
                 if (mode.isEmpty()) {
                     CatchUp.atTail(exchange, reader, tail);
                 } else {
@@ -232,7 +232,8 @@ public final class DurableRoutes {
 
     private void begin(String mode, LiveRead.Asked asked) {
         if (mode.isEmpty()) {
-            CatchUp.read(asked.exchange(), reads, asked.reader(), CatchUp::respond);
+            // With live: false, the official client makes no second request.
+            CatchUp.read(asked, options.limits().pageBytesMax(), CatchUp::respond);
         } else if (mode.equals(SSE)) {
             new EventStream(asked, live).start();
         } else {

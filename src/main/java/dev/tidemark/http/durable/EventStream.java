@@ -6,34 +6,41 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.http.exchange.Accept;
+import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.follow.FollowFigures.Closed;
 import dev.tidemark.http.json.JsonOut;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code live=sse}: data events, each followed by a control event with the reader's offset. The head of the response goes out with the first
- * of them, so that a gap or a problem before that gets a status of its own.
+ * of them, so that a gap or a problem before that gets a status of its own. A data event has whole appends, and a long one goes out page by page.
  */
 final class EventStream extends LiveRead {
     /** Time after which the protocol wants a client to reconnect. */
     private static final long DURATION_MS = 60_000;
 
-    private static final int CONTROL_BYTES = 192;
+    private static final int CONTROL_BYTES = 256;
 
     private final boolean isText;
     private boolean caughtUp;
     private long lastWriteNs;
 
-    /** The last page of the history. It waits for the subscription's next call, which tells whether the reader is up to date. */
-    private @Nullable Data held;
+    /** Data that waits for the subscription's next call, which tells whether an append ends there, and whether the reader is up to date. */
+    private Data held;
+
+    /** The data event of which the client has got a part; null if there is none. */
+    private @Nullable ServerSent begun;
+
+    /** True from the end of the history until the next control event. */
+    private boolean upToDateIsDue;
 
     /** True if events were held back because of the output for other clients. */
     private boolean heldBack;
 
     EventStream(Asked asked, LiveReads all) {
         super(asked, all);
+        held = reader.data();
         isText = reader.type.equals(ContentType.JSON) || ContentType.isText(reader.type);
     }
 
@@ -44,25 +51,35 @@ final class EventStream extends LiveRead {
 
     @Override
     public void events(List<Slice> events) {
-        sendHeld();
-        Data data = reader.data();
-        reader.take(events, data);
-        all.figures.gave(data.events());
-        if (data.events() > 0 || reader.isClosed()) {
-            held = data;
-            exchange.keeps(data.length());
+        if (!reader.stream.isOurs()) {
+            // Only the new owner knows whether newer events follow.
+            endFor(Closed.UNAVAILABLE);
+            return;
         }
-        if (caughtUp) {
-            sendHeld();
+        boolean goesOn = held.events() > 0;
+        if (take(events, goesOn ? 0 : Long.MAX_VALUE)) {
+            send(false);
+            var unused = take(events, Long.MAX_VALUE);
+        } else if (goesOn && !Exchange.isSmall(held.length())) {
+            write(encodeHeld());
+        }
+        exchange.keeps(held.length());
+        if (reader.isClosed() || (caughtUp && held.events() > 0 && !hasNewer())) {
+            send(reader.obstacle() == null);
         }
         endIfOver();
     }
 
-    private void sendHeld() {
-        Data data = held;
-        if (data != null) {
-            send(data, caughtUp && reader.obstacle() == null && !hasNewer());
-        }
+    private boolean take(List<Slice> events, long enoughBytes) {
+        int before = held.events();
+        boolean isFull = reader.take(events, held, enoughBytes);
+        all.figures.gave(held.events() - before);
+        return isFull;
+    }
+
+    @Override
+    boolean isInsideAppend() {
+        return begun != null;
     }
 
     /** Newer events come next, with their own control event. */
@@ -80,7 +97,10 @@ final class EventStream extends LiveRead {
     public void caughtUp(Cursor cursor) {
         caughtUp = true;
         reader.caughtUp();
-        send(Objects.requireNonNullElseGet(held, reader::data), true);
+        upToDateIsDue = true;
+        if (held.events() == 0 || reader.isClosed() || !hasNewer()) {
+            send(true);
+        }
         endIfOver();
     }
 
@@ -95,23 +115,40 @@ final class EventStream extends LiveRead {
         }
     }
 
-    private void send(Data data, boolean upToDate) {
-        held = null;
-        exchange.keeps(0);
-        JsonOut out = new JsonOut(data.length() * 4 / 3 + CONTROL_BYTES);
-        if (data.events() > 0) {
-            JsonOut bytes = data.end();
-            ServerSent.data(isText, bytes.array(), bytes.length(), out);
+    /** Moves the held bytes into the data event. */
+    private JsonOut encodeHeld() {
+        JsonOut out = new JsonOut(Math.toIntExact(held.length() * 4 / 3 + CONTROL_BYTES));
+        if (held.events() > 0) {
+            ServerSent event = begun == null ? new ServerSent(isText, out) : begun;
+            begun = event;
+            while (held.length() > 0) {
+                JsonOut piece = held.take();
+                event.add(piece.array(), piece.length(), out);
+            }
         }
-        out.ascii("event: control\ndata:{\"streamNextOffset\":\"")
-                .ascii(reader.offset().toString());
+        return out;
+    }
+
+    /** Ends the data event, if there is data, and sends a control event. Both have an id, because a connection may break between them. */
+    private void send(boolean upToDate) {
+        String offset = reader.offset().toString();
+        held.end();
+        JsonOut out = encodeHeld();
+        if (begun != null) {
+            begun.end(offset, out);
+        }
+        out.ascii("event: control\ndata:{\"streamNextOffset\":\"").ascii(offset);
         if (reader.isClosed()) {
-            out.ascii("\",\"upToDate\":true,\"streamClosed\":true}\n\n");
+            out.ascii("\",\"upToDate\":true,\"streamClosed\":true}");
         } else {
             out.ascii("\",\"streamCursor\":\"").ascii(cacheCursor());
-            out.ascii(upToDate ? "\",\"upToDate\":true}\n\n" : "\"}\n\n");
+            out.ascii(upToDate || upToDateIsDue ? "\",\"upToDate\":true}" : "\"}");
         }
-        write(out);
+        begun = null;
+        held = reader.data();
+        upToDateIsDue = false;
+        exchange.keeps(0);
+        write(out.ascii("\nid:").ascii(offset).ascii("\n\n"));
     }
 
     private void write(JsonOut out) {
@@ -139,20 +176,31 @@ final class EventStream extends LiveRead {
     @Override
     void tick(long nowNs) {
         super.tick(nowNs);
-        sendHeld();
+        if (held.events() > 0 && !hasNewer()) {
+            send(caughtUp);
+        }
         if (heldBack && !exchange.outputMemory().isNearlyFull()) {
             heldBack = false;
             drained();
         }
-        if (exchange.isAnswering() && nowNs - lastWriteNs >= all.timeouts.heartbeatMs() * 1_000_000 && writable()) {
+        if (exchange.isAnswering()
+                && begun == null
+                && nowNs - lastWriteNs >= all.timeouts.heartbeatMs() * 1_000_000
+                && writable()) {
             write(new JsonOut(16).ascii(": keep-alive\n\n"));
         }
     }
 
     @Override
     void end() {
-        sendHeld();
         Reader.Obstacle obstacle = reader.obstacle();
+        if (held.events() > 0 && obstacle != null) {
+            send(false);
+        } else if (begun != null) {
+            JsonOut out = new JsonOut(32);
+            begun.withdraw(out);
+            write(out);
+        }
         if (exchange.isAnswering()) {
             exchange.response.end();
         } else if (obstacle != null) {

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowFigures.Closed;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 abstract class LiveRead implements Subscriber {
     final Exchange exchange;
     final Reader reader;
-    final Reads reads;
+    final Asked asked;
     final LiveReads all;
 
     private final DurableWrites writes;
@@ -38,12 +39,18 @@ abstract class LiveRead implements Subscriber {
     private Future<Void> renewal = Future.succeededFuture();
 
     /** The parts of a request for a live read. */
-    record Asked(Exchange exchange, Reader reader, @Nullable String cursor, Reads reads, DurableWrites writes) {}
+    record Asked(
+            Exchange exchange,
+            Reader reader,
+            @Nullable String cursor,
+            Reads reads,
+            DurableWrites writes,
+            HttpOptions options) {}
 
     LiveRead(Asked asked, LiveReads all) {
         exchange = asked.exchange;
         reader = asked.reader;
-        reads = asked.reads;
+        this.asked = asked;
         writes = asked.writes;
         sentCursor = asked.cursor;
         client = exchange.client();
@@ -52,6 +59,11 @@ abstract class LiveRead implements Subscriber {
 
     /** Responds with what the reader has, because the wait is over. */
     abstract void end();
+
+    /** True if the client has got a part of an append. The time limit waits for the rest, or a slow client would never get all. */
+    boolean isInsideAppend() {
+        return false;
+    }
 
     /** The value of {@code Stream-Cursor} for a response that is made now. */
     final String cacheCursor() {
@@ -66,7 +78,7 @@ abstract class LiveRead implements Subscriber {
         // context.
         exchange.onInputEnd = () -> exchange.later(() -> endFor(Closed.CLIENT));
         String after = Objects.requireNonNullElse(reader.after(), "earliest");
-        subscription = reads.subscribe(
+        subscription = asked.reads.subscribe(
                 reader.stream.name(),
                 new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE),
                 this);
@@ -125,7 +137,7 @@ abstract class LiveRead implements Subscriber {
         }
         if (exchange.answered()) {
             leave(Closed.CLIENT);
-        } else if (nowNs - untilNs >= 0 || exchange.peer.intake.inputEnded) {
+        } else if ((nowNs - untilNs >= 0 && !isInsideAppend()) || exchange.peer.intake.inputEnded) {
             endFor(Closed.CLIENT);
         } else if (renewal.isComplete()) {
             renewal = writes.renew(reader.stream);

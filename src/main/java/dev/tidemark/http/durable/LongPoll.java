@@ -15,7 +15,7 @@ final class LongPoll extends LiveRead {
     }
 
     void start() {
-        CatchUp.read(exchange, reads, reader, read -> {
+        CatchUp.read(asked, CatchUp.PORTION_BYTES, read -> {
             if (read.hasData() || reader.isClosed()) {
                 respond(read);
             } else if (!exchange.answered()) {
@@ -26,7 +26,7 @@ final class LongPoll extends LiveRead {
 
     @Override
     void end() {
-        CatchUp.read(exchange, reads, reader, this::respond);
+        CatchUp.read(asked, CatchUp.PORTION_BYTES, this::respond);
     }
 
     private void respond(CatchUp read) {

@@ -2,6 +2,7 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
@@ -25,6 +26,9 @@ final class Reader {
     private final boolean isJson;
     private final boolean passesGaps;
 
+    private final Limits limits;
+
+    private AppendEnds ends;
     private Offset offset;
     private boolean fromEarliest;
     private boolean closed;
@@ -42,7 +46,7 @@ final class Reader {
      * @param start null for the earliest event
      * @throws Problem generation changed, if the offset is one of another stream
      */
-    Reader(LiveStream stream, @Nullable Offset start, boolean passesGaps) {
+    Reader(LiveStream stream, @Nullable Offset start, boolean passesGaps, Limits limits) {
         Generation generation = stream.id().generation();
         if (start != null && !start.cursor().generation().equals(generation)) {
             throw new Problem(
@@ -52,6 +56,8 @@ final class Reader {
         }
         this.stream = stream;
         this.passesGaps = passesGaps;
+        this.limits = limits;
+        ends = new AppendEnds(limits);
         type = DurableWrites.typeOf(stream);
         isJson = type.equals(ContentType.JSON);
         fromEarliest = start == null;
@@ -85,28 +91,66 @@ final class Reader {
         closed |= finish != null && finish.isReached(offset.position());
     }
 
-    /** Adds the data of a page, up to the first obstacle. */
-    void take(List<Slice> events, List<Gap> gaps, Data data) {
-        Gap first = gaps.stream().filter(this::stopsAt).findFirst().orElse(null);
-        take(first == null ? events : Slice.through(events, first.from()), data);
-        if (first != null) {
-            meet(first);
-        }
+    /** Gives the way back to the present place. */
+    Runnable mark() {
+        Offset marked = offset;
+        boolean wasEarliest = fromEarliest;
+        return () -> {
+            offset = marked;
+            fromEarliest = wasEarliest;
+            closed = false;
+            obstacle = null;
+            ends = new AppendEnds(limits);
+        };
     }
 
-    /** Adds the data of events, up to the first obstacle. */
-    void take(List<Slice> events, Data data) {
+    /** True if the last event may be a piece of a body whose rest is still to come. */
+    boolean mayBeInsideBody() {
+        return !isJson && ends.isAfterFullPiece();
+    }
+
+    /** As {@link #take(List, Data, long)}, for a page with gaps. */
+    boolean take(List<Slice> events, List<Gap> gaps, Data data, long enoughBytes) {
+        Gap first = gaps.stream().filter(this::stopsAt).findFirst().orElse(null);
+        boolean isFull = take(first == null ? events : Slice.through(events, first.from()), data, enoughBytes);
+        if (first != null && !isFull) {
+            meet(first);
+        }
+        return isFull;
+    }
+
+    /**
+     * Adds the data of the events after the offset, up to the first obstacle.
+     *
+     * @return true if events are left, because the data has enough bytes and an append has ended
+     */
+    boolean take(List<Slice> events, Data data, long enoughBytes) {
         for (Slice slice : events) {
-            Chunk chunk = slice.chunk();
-            int i = slice.from();
-            for (; obstacle == null && i < slice.to() && isData(chunk, i); i++) {
-                data.add(chunk, i);
-            }
-            if (i > slice.from()) {
-                offset = offset.movedTo(chunk.position(i - 1));
-                fromEarliest = false;
+            if (take(slice, data, enoughBytes)) {
+                return true;
             }
         }
+        return false;
+    }
+
+    private boolean take(Slice slice, Data data, long enoughBytes) {
+        Chunk chunk = slice.chunk();
+        int from = Math.max(slice.from(), chunk.firstAfter(offset.position()));
+        int i = from;
+        boolean isFull = false;
+        for (; obstacle == null && i < slice.to() && isData(chunk, i); i++) {
+            isFull = data.events() > 0 && data.length() >= enoughBytes && ends.liesBefore(chunk.ms(i), chunk.seq(i));
+            if (isFull) {
+                break;
+            }
+            ends.pass(chunk.ms(i), chunk.seq(i), chunk.payloadLength(i));
+            data.add(chunk, i);
+        }
+        if (i > from) {
+            offset = offset.movedTo(chunk.position(i - 1));
+            fromEarliest = false;
+        }
+        return isFull;
     }
 
     private boolean isData(Chunk chunk, int i) {

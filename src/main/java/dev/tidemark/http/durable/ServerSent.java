@@ -2,34 +2,64 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.http.json.JsonOut;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 
-/** Writes the data events of an event stream. No data can end its event, or begin another one. */
+/** Writes one data event of an event stream, piece by piece. No data can end its event, or begin another one. */
 final class ServerSent {
-    private ServerSent() {}
+    private final boolean isText;
+
+    /** The last byte of a text. */
+    private byte last = '\n';
+
+    /** Up to two bytes that wait for their group of Base64. */
+    private byte[] rest = {};
 
     /** @param isText false to write the bytes in Base64 */
-    static void data(boolean isText, byte[] bytes, int length, JsonOut to) {
-        to.ascii("event: data\n");
+    ServerSent(boolean isText, JsonOut to) {
+        this.isText = isText;
+        to.ascii("event: data\ndata:");
+    }
+
+    void add(byte[] bytes, int length, JsonOut to) {
         if (isText) {
             lines(bytes, length, to);
-        } else {
-            byte[] encoded = Base64.getEncoder().encode(Arrays.copyOf(bytes, length));
-            to.ascii("data:").raw(encoded, 0, encoded.length).ascii("\n");
+            return;
         }
-        to.ascii("\n");
+        byte[] all = Arrays.copyOf(rest, rest.length + length);
+        System.arraycopy(bytes, 0, all, rest.length, length);
+        int whole = all.length - all.length % 3;
+        ByteBuffer encoded = Base64.getEncoder().encode(ByteBuffer.wrap(all, 0, whole));
+        to.raw(encoded.array(), 0, encoded.limit());
+        rest = Arrays.copyOfRange(all, whole, all.length);
     }
 
     /** CR, LF and CR LF each end a line. A client drops one space after the colon, so a line's own first space gets another. */
-    private static void lines(byte[] text, int length, JsonOut to) {
+    private void lines(byte[] text, int length, JsonOut to) {
         int from = 0;
-        while (from <= length) {
+        while (from < length) {
             int end = ByteScan.either((byte) '\r', (byte) '\n', text, from, length);
-            to.ascii(from < end && text[from] == ' ' ? "data: " : "data:")
-                    .raw(text, from, end - from)
-                    .ascii("\n");
-            from = end + (end + 1 < length && text[end] == '\r' && text[end + 1] == '\n' ? 2 : 1);
+            if (end > from) {
+                to.ascii(text[from] == ' ' && (last == '\r' || last == '\n') ? " " : "")
+                        .raw(text, from, end - from);
+            } else if (last != '\r' || text[from] != '\n') {
+                to.ascii("\ndata:");
+            }
+            from = Math.max(end, from + 1);
+            last = text[from - 1];
         }
+    }
+
+    void end(String id, JsonOut to) {
+        to.ascii(Base64.getEncoder().encodeToString(rest))
+                .ascii("\nid:")
+                .ascii(id)
+                .ascii("\n\n");
+    }
+
+    /** Ends an event that can't be completed. The last name of an event counts, and clients ignore this one. */
+    void withdraw(JsonOut to) {
+        to.ascii("\nevent: withdrawn\n\n");
     }
 }

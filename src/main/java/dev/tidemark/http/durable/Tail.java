@@ -2,6 +2,7 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -16,14 +17,32 @@ import java.util.List;
 /**
  * The end of a stream, as the protocol names it.
  *
- * @param offset the place after the last data. A finish isn't data, so it doesn't move the offset
+ * @param offset the place after the last data. A finish isn't data, so it doesn't move the offset. A reader from here passes the gaps
+ *     that the stream has now
  */
 record Tail(Offset offset, boolean closed) {
     private static final ReadRequest NEWEST_TWO = new ReadRequest(null, null, null, null, 2, true, View.SEALED, true);
 
     /** Reads the end. Fails with unavailable if that can't be known now. */
     static Future<Tail> of(LiveStream stream, Reads reads) {
-        return reads.scan(stream.name(), NEWEST_TWO).compose(scan -> find(stream, scan, false));
+        return reads.scan(stream.name(), NEWEST_TWO)
+                .compose(scan -> find(stream, scan, false))
+                .compose(last -> {
+                    ReadRequest rest = new ReadRequest(
+                            last.offset.cursor().toString(), null, null, null, 1, false, View.SEALED, true);
+                    return reads.scan(stream.name(), rest).compose(last::pastGaps);
+                });
+    }
+
+    private Future<Tail> pastGaps(Reads.Scan rest) {
+        return rest.next(1, 1).compose(page -> {
+            Tail past = page.gaps().stream()
+                    .map(Gap::to)
+                    .reduce(Position::max)
+                    .map(end -> new Tail(new Offset(offset.cursor(), end), closed))
+                    .orElse(this);
+            return page.end() || !page.events().isEmpty() ? Future.succeededFuture(past) : past.pastGaps(rest);
+        });
     }
 
     private static Future<Tail> find(LiveStream stream, Reads.Scan scan, boolean afterFinish) {

@@ -436,7 +436,12 @@ public final class Exchange {
             return;
         }
         problem.writeHeaders(response.headers());
-        answer(problem.status(), PROBLEM, problem.body());
+        Runnable respond = () -> answer(problem.status(), PROBLEM, problem.body());
+        if (ForbiddenProducers.mustWait(this, problem)) {
+            VertxLoops.of(context).schedule(ForbiddenProducers.PAUSE_MS, respond);
+        } else {
+            respond.run();
+        }
     }
 
     /** Answers and then closes the connection, even if more comes on it. */

@@ -19,6 +19,7 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -200,7 +201,7 @@ final class ForwardedRequest {
             return;
         }
         releaseBody();
-        if (follows(exchange)) {
+        if (follows(exchange) || (follows && exchange.request.headers().contains(DurableHeaders.LAST_EVENT_ID))) {
             // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
             cut();
         } else {
@@ -303,7 +304,9 @@ final class ForwardedRequest {
     private void answerInPieces(HttpClientResponse answer, boolean chunked) {
         copyHead(answer);
         exchange.frame(chunked);
-        relay(answer, response);
+        // Of the protocol's responses, only event streams have no length.
+        WholeEvents events = follows && chunked && exchange.target.isDurable() ? new WholeEvents(readAhead) : null;
+        relay(answer, response, events == null ? response::write : piece -> events.add(piece, response::write));
         if (follows) {
             followers.add(this);
             askForEnd = () -> NodeConnections.endOutput(answer.request().connection());
@@ -316,7 +319,7 @@ final class ForwardedRequest {
             followers.remove(this);
             exchange.peer.intake.keepsEvents(0);
             readAhead.release();
-            if (ended.failed()) {
+            if (ended.failed() && (events == null || !events.mayEnd())) {
                 exchange.peer.close();
             } else if (!exchange.answered()) {
                 response.end();
@@ -337,8 +340,8 @@ final class ForwardedRequest {
         exchange.toTunnel(owner::write)
                 .onComplete(
                         client -> {
-                            relay(client.exceptionHandler(failure -> cut()), owner);
-                            relay(owner.exceptionHandler(failure -> cut()), client);
+                            relay(client.exceptionHandler(failure -> cut()), owner, owner::write);
+                            relay(owner.exceptionHandler(failure -> cut()), client, client::write);
                             owner.endHandler(ended -> client.close()).resume();
                             askForEnd = () -> closeAsClient(client, owner);
                         },
@@ -352,12 +355,12 @@ final class ForwardedRequest {
     }
 
     /** Passes on what comes, as fast as it is taken. The bytes that wait meanwhile count as the client's. */
-    private void relay(ReadStream<Buffer> from, WriteStream<Buffer> to) {
+    private void relay(ReadStream<Buffer> from, WriteStream<Buffer> to, Consumer<Buffer> write) {
         from.handler(piece -> {
             if (!exchange.peer.channel.isActive()) {
                 return;
             }
-            to.write(piece);
+            write.accept(piece);
             if (to.writeQueueFull()) {
                 from.pause();
                 exchange.peer.intake.keepsEvents(readAhead.bytes() > 0 ? 0 : READ_AHEAD_BYTES);

@@ -30,7 +30,15 @@ public final class BodyParser {
 
     private final Limits limits;
 
+    private final int eventsMax;
+
     public BodyParser(Limits limits) {
+        this(limits, limits.batchEventsMax());
+    }
+
+    /** @param eventsMax most events of a body */
+    public BodyParser(Limits limits, int eventsMax) {
+        this.eventsMax = eventsMax;
         this.limits = limits;
     }
 
@@ -262,12 +270,11 @@ public final class BodyParser {
     }
 
     private void checkRoom(List<NewEvent> events, int line) {
-        int max = limits.batchEventsMax();
-        if (events.size() == max) {
+        if (events.size() == eventsMax) {
             throw Problem.tooLarge(
                             "limits.batch_events",
-                            max,
-                            "line " + line + " is one event too many; at most " + max
+                            eventsMax,
+                            "line " + line + " is one event too many; at most " + eventsMax
                                     + " are allowed in a request (limits.batch_events)")
                     .with("line", line);
         }

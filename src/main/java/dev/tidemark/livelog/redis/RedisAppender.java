@@ -1,5 +1,6 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.block.BlockWriter;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
@@ -11,6 +12,9 @@ import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.PageWalk;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.livelog.StripeAppender.Displaced;
+import dev.tidemark.livelog.StripeAppender.Quarantined;
+import dev.tidemark.livelog.StripeAppender.Witness;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import io.vertx.core.Future;
@@ -37,27 +41,34 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     private static final int COPIED_AT_ONCE = 100;
     private static final int ID_BYTES = 41;
 
+    /** A script with more entries would hold up Redis for about a second. */
+    private static final int PLAIN_EVENTS_MAX = 100_000;
+
     private final LiveLogKeys names;
     private final byte[] appendSha1;
 
     private final BooleanSupplier mayPack;
+    private final @Nullable BooleanSupplier mayPackLong;
     private final PackQueue packs;
 
     /**
      * @param appendSha1 name of the loaded script {@link Scripts#APPEND}
      * @param mayPack asked for each batch that is large enough
+     * @param mayPackLong asked instead for a batch that is too long for an entry each; null if nothing is ever packed
      */
-    RedisAppender(RedisLink link, byte[] appendSha1, BooleanSupplier mayPack) {
+    RedisAppender(RedisLink link, byte[] appendSha1, BooleanSupplier mayPack, @Nullable BooleanSupplier mayPackLong) {
         super(link);
         this.appendSha1 = appendSha1;
         this.mayPack = mayPack;
+        this.mayPackLong = mayPackLong;
         this.names = link.keys();
         packs = new PackQueue(link);
     }
 
     @Override
     public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
-        return events.size() >= NewEntries.PACKED_MIN && mayPack.getAsBoolean()
+        BooleanSupplier allowed = mayPackLong != null && events.size() > PLAIN_EVENTS_MAX ? mayPackLong : mayPack;
+        return events.size() >= NewEntries.PACKED_MIN && allowed.getAsBoolean()
                 ? NewEntries.packed(stripe.index(), events, packedBefore, NewEntries.PACK_BYTES)
                 : new NewEntries(events, List.of(), packedBefore);
     }
@@ -77,9 +88,14 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                 request.arg(EntryCodec.packedName()).arg(Digits.of(packed));
             }
         } else if (Scripts.argumentCount(events, packed) > Scripts.ARGUMENTS_MAX) {
+            boolean isPackedLater = mayPackLong != null
+                    && events.size() > PLAIN_EVENTS_MAX
+                    && events.stream()
+                            .allMatch(event -> BlockWriter.takes(event.payload().length, event.type(), event.extras()));
             return link.context()
                     .failedFuture(new LiveLogException(
-                            Kind.REFUSED, "Redis takes no batch of " + events.size() + " events with so many fields"));
+                            isPackedLater ? Kind.NOT_NOW : Kind.REFUSED,
+                            "Redis takes no batch of " + events.size() + " events with so many fields"));
         } else {
             request = Scripts.append(appendSha1, key(stripe), events, packed);
         }

@@ -71,6 +71,7 @@ public final class RedisLiveLog implements LiveLog {
     private final AtomicReference<@Nullable RedisLink> ahead = new AtomicReference<>();
 
     private volatile BooleanSupplier mayPack = () -> false;
+    private volatile @Nullable BooleanSupplier mayPackLong;
 
     private record Primary(RedisSettings settings, long seenNs) {}
 
@@ -135,6 +136,11 @@ public final class RedisLiveLog implements LiveLog {
     @Override
     public void packWhen(BooleanSupplier allowed) {
         mayPack = allowed;
+    }
+
+    @Override
+    public void packLongWhen(BooleanSupplier allowed) {
+        mayPackLong = allowed;
     }
 
     @Override
@@ -217,7 +223,8 @@ public final class RedisLiveLog implements LiveLog {
                 onClosed,
                 link -> link.send(Scripts.load(PackQueue.SCRIPT))
                         .compose(loaded -> link.send(Scripts.load(Scripts.APPEND)))
-                        .map(sha1 -> new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack)));
+                        .map(sha1 ->
+                                new RedisAppender(link, EntryCodec.ascii(String.valueOf(sha1)), mayPack, mayPackLong)));
     }
 
     /** Makes a connection that may be used, because the prefix is ours. */

@@ -64,6 +64,8 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Longest wait of a long poll of the Durable Streams protocol. */
     public static final ConfigurationKey<Long> HTTP_LONG_POLL =
             key("http.long_poll", ValueForm.duration("100ms", "5m"), "20s");
+    /** True if browsers may keep no copy of a read of that protocol. */
+    public static final ConfigurationKey<Boolean> HTTP_NO_STORE = key("http.no_store", ValueForm.flag(), "false");
     /** Interval of pings to WebSocket clients. A client that doesn't answer a ping within the same time is cut off. */
     public static final ConfigurationKey<Long> HTTP_WEBSOCKET_PING =
             key("http.websocket_ping", ValueForm.duration("500ms", "5m"), "20s");
@@ -193,9 +195,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Greatest body of one request, decoded. */
     public static final ConfigurationKey<Long> LIMITS_BODY_BYTES =
             key("limits.body_bytes", ValueForm.size("1B", "256MiB"), "16MiB");
-    /** Most events in one request. */
+    /** Most events in one request; 0 stands for {@code auto}. */
     public static final ConfigurationKey<Integer> LIMITS_BATCH_EVENTS =
-            key("limits.batch_events", ValueForm.count(1, 100_000), "10000");
+            key("limits.batch_events", ValueForm.countOrAuto(1, 100_000, 0), "auto");
     /** Greatest number of connections at the same time; 0 stands for {@code auto}. */
     public static final ConfigurationKey<Integer> LIMITS_CONNECTIONS =
             key("limits.connections", ValueForm.countOrAuto(1, 10_000_000, 0), "auto");

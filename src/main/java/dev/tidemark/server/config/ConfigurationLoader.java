@@ -149,12 +149,17 @@ public final class ConfigurationLoader {
     }
 
     private Limits buildLimits() {
+        int events = value(ConfigurationKey.LIMITS_BATCH_EVENTS);
         try {
             return new Limits(
                     Math.toIntExact(value(ConfigurationKey.LIMITS_EVENT_BYTES)),
                     Math.toIntExact(value(ConfigurationKey.LIMITS_BODY_BYTES)),
-                    value(ConfigurationKey.LIMITS_BATCH_EVENTS),
-                    Math.toIntExact(value(ConfigurationKey.PAGE_MAX_BYTES)));
+                    events == 0 ? Limits.DEFAULT.batchEventsMax() : events,
+                    Math.toIntExact(value(ConfigurationKey.PAGE_MAX_BYTES)),
+                    events == 0
+                            ? EdgeSettings.arrayValuesAuto(
+                                    !value(ConfigurationKey.CLUSTER_NAME).equals("none"))
+                            : events);
         } catch (IllegalArgumentException e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
         }

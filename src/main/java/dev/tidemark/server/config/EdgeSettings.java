@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.tidemark.access.JwtOptions;
 import dev.tidemark.edge.Certificates;
 import dev.tidemark.edge.ConnectionMemory;
+import dev.tidemark.event.Limits;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.CommandOptions;
@@ -43,6 +44,9 @@ public final class EdgeSettings {
 
     /** Divisor of the connections: Redis clients may have one such part, and HTTP clients the rest. So neither can shut the other out. */
     private static final int RESP_PART = 4;
+
+    /** Memory for bodies that a tiny value takes when it is parsed, with room for the requests that wait meanwhile. */
+    private static final int VALUE_BYTES = 128;
 
     private final Configuration configuration;
 
@@ -92,7 +96,8 @@ public final class EdgeSettings {
                         pingMs,
                         timeouts.closeMs(),
                         configuration.isNode() ? NODE_PART_MS : timeouts.partMs(),
-                        configuration.get(ConfigurationKey.HTTP_LONG_POLL)));
+                        configuration.get(ConfigurationKey.HTTP_LONG_POLL)),
+                configuration.get(ConfigurationKey.HTTP_NO_STORE));
     }
 
     /** Options of the port for Redis clients; null if there is none. */
@@ -124,10 +129,21 @@ public final class EdgeSettings {
                 : new Certificates(certificate, key, configuration.fileOrNull(ConfigurationKey.HTTP_TLS_CLIENT_CA));
     }
 
+    private static long heapForBodies(boolean isNode) {
+        return Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART / (isNode ? 2 : 1);
+    }
+
+    /** The longest array of the Durable Streams protocol that the heap bears. */
+    static int arrayValuesAuto(boolean isNode) {
+        return (int) Math.max(
+                Limits.DEFAULT.batchEventsMax(),
+                Math.min(Limits.ARRAY_VALUES_CEILING, heapForBodies(isNode) / VALUE_BYTES));
+    }
+
     public long bodiesBytesMax() {
         // One body of the greatest size always has room, packed and unpacked.
         return Math.max(
-                Runtime.getRuntime().maxMemory() / BODIES_HEAP_PART / (configuration.isNode() ? 2 : 1),
+                heapForBodies(configuration.isNode()),
                 2L * configuration.limits().bodyBytesMax());
     }
 

@@ -94,6 +94,9 @@ class DurableGapsIT {
             String resume = assertStops(stream, "saved");
             Reply atEnd = stream.get("offset=" + resume).expect(200);
             assertTrue(atEnd.isUpToDate());
+            String now = stream.get("offset=now").offset();
+            assertEquals(now, stream.head().offset());
+            assertTrue(stream.get("offset=" + now).expect(200).isUpToDate());
             for (int wakes = 0; wakes < 2; wakes++) {
                 Waiting.await()
                         .until(() -> Api.figure(server.api().get("/metrics").text(), "tidemark_streams_idle") == 2);
@@ -103,10 +106,15 @@ class DurableGapsIT {
                         "the gap has grown");
             }
 
+            var fromNow = stream.events("now");
             var waiting = stream.later("GET", "live=long-poll&offset=" + atEnd.offset(), new byte[0]);
             String offset = stream.post(TEXT, "new").expect(204).offset();
             assertEquals("new", waiting.join().expect(200).text());
             assertEquals(offset, waiting.join().offset());
+            try (Stream<String> lines = fromNow.body()) {
+                assertTrue(lines.anyMatch("data:new"::equals));
+            }
+            assertEquals("new", stream.get("offset=" + now).expect(200).text());
             assertTrue(offset.compareTo(resume) > 0);
             assertTrue(stream.get("offset=" + offset).expect(200).isUpToDate());
         }

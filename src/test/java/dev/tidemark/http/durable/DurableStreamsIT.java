@@ -215,7 +215,15 @@ class DurableStreamsIT {
         for (HttpResponse<Stream<String>> reader : open) {
             List<String> lines = reader.body().toList();
             assertTrue(
-                    Collections.indexOfSubList(lines, List.of("event: data", "data:  a", "data:b", "")) > 0,
+                    Collections.indexOfSubList(
+                                    lines,
+                                    List.of(
+                                            "event: data",
+                                            "data:  a",
+                                            "data:b",
+                                            "id:" + stream.head().offset(),
+                                            ""))
+                            > 0,
                     lines::toString);
         }
         assertEquals(200, stream.events("now").statusCode());

@@ -25,7 +25,15 @@ class OfficialClientsIT {
                     .start();
             try {
                 assertEquals(
-                        List.of("client", "aiSdk", "tanStack", "overtaking", "forgotten"),
+                        List.of(
+                                "client",
+                                "aiSdk",
+                                "tanStack",
+                                "overtaking",
+                                "forgotten",
+                                "burst",
+                                "history",
+                                "manyValues"),
                         node.inputReader().lines().toList());
                 assertEquals(0, node.waitFor());
             } finally {

@@ -14,6 +14,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.json.JsonOut;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
@@ -60,13 +61,19 @@ class ProtocolTextsTest {
     }
 
     /** Reads one event as the HTML standard does. */
-    private static String read(byte[] bytes, boolean isText) {
+    private static String read(byte[] bytes, boolean isText, Random cuts) {
         JsonOut out = new JsonOut(16);
-        ServerSent.data(isText, bytes, bytes.length, out);
+        ServerSent event = new ServerSent(isText, out);
+        for (int at = 0; at < bytes.length; ) {
+            int length = cuts.nextInt(bytes.length - at + 1);
+            event.add(Arrays.copyOfRange(bytes, at, bytes.length), length, out);
+            at += length;
+        }
+        event.end("7", out);
         List<String> lines = List.of(out.toString().split("\r\n|\r|\n", -1));
         assertEquals("event: data", lines.get(0));
-        assertEquals(List.of("", ""), lines.subList(lines.size() - 2, lines.size()));
-        List<String> data = lines.subList(1, lines.size() - 2);
+        assertEquals(List.of("id:7", "", ""), lines.subList(lines.size() - 3, lines.size()));
+        List<String> data = lines.subList(1, lines.size() - 3);
         assertTrue(data.stream().allMatch(line -> line.startsWith("data:")), data::toString);
         return data.stream().map(line -> line.replaceFirst("^data: ?", "")).collect(Collectors.joining("\n"));
     }
@@ -83,8 +90,10 @@ class ProtocolTextsTest {
             random.nextBytes(bytes);
 
             assertEquals(
-                    text.replaceAll("\r\n?", "\n"), read(text.getBytes(StandardCharsets.UTF_8), true), "seed " + seed);
-            assertArrayEquals(bytes, Base64.getDecoder().decode(read(bytes, false)), "seed " + seed);
+                    text.replaceAll("\r\n?", "\n"),
+                    read(text.getBytes(StandardCharsets.UTF_8), true, random),
+                    "seed " + seed);
+            assertArrayEquals(bytes, Base64.getDecoder().decode(read(bytes, false, random)), "seed " + seed);
         }
     }
 }

@@ -84,7 +84,8 @@ class ConfigurationLoaderTest {
         assertEquals("always", configuration.get(ConfigurationKey.REDIS_FSYNC));
         assertEquals(1L << 30, configuration.get(ConfigurationKey.REDIS_MAXMEMORY));
         assertEquals(80, configuration.get(ConfigurationKey.REDIS_MEMORY_HIGH));
-        assertEquals(Limits.DEFAULT, configuration.limits());
+        int byHeap = (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() >> 10);
+        assertEquals(new Limits(1 << 20, 16 << 20, 10_000, 16 << 20, byHeap), configuration.limits());
         assertEquals(StreamSettings.DEFAULT, configuration.streamDefaults());
         assertEquals(Runtime.getRuntime().maxMemory() / 100 * 25, configuration.get(ConfigurationKey.MEMORY_MAX));
         assertEquals(5_000, configuration.get(ConfigurationKey.TAIL_TIMEOUT));
@@ -351,5 +352,15 @@ class ConfigurationLoaderTest {
         Configuration configuration = loadYaml("redis.url: 'rediss://:" + secret + "@h:6379/1'");
         assertEquals("rediss://:" + secret + "@h:6379/1", configuration.get(ConfigurationKey.REDIS_URL));
         assertFalse(configuration.toString().contains(secret));
+    }
+
+    @Test
+    void aLimitOfEventsThatIsSetAlsoHoldsForArrays() {
+        Map<String, String> set = Map.of("TIDEMARK_LIMITS_BATCH_EVENTS", "10000");
+        assertEquals(
+                10_000,
+                ConfigurationLoader.load(null, set, Map.of(), Configuration.Start.NORMAL)
+                        .limits()
+                        .arrayValuesMax());
     }
 }
