@@ -26,7 +26,7 @@
     <embedded-redis.version>0.9.1</embedded-redis.version>
     <oldest-redis.version>1.4.3</oldest-redis.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.8</logback.version>
     <netty-tcnative.version>2.0.85.Final</netty-tcnative.version>
     <micrometer.version>1.17.2</micrometer.version>
     <axe-core.version>4.6.3</axe-core.version>
@@ -748,6 +748,36 @@
       <properties>
         <test.compiler>-XX:TieredStopAtLevel=4</test.compiler>
       </properties>
+    </profile>
+    <profile>
+      <!-- A JDK that is newer than those of CI has new warnings, and Error Prone and the formatter depend on its compiler's insides. -->
+      <id>untested-jdk</id>
+      <activation>
+        <jdk>[26,)</jdk>
+      </activation>
+      <properties>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override"/>
+              <annotationProcessorPaths combine.self="override"/>
+              <proc>none</proc>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.self="override"/>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- For packaging/build: the jar only, without the checks of the code that a build for developers makes. -->

@@ -68,6 +68,7 @@ public class OnDisk implements Storage {
     /** True once nothing is left to fold in a shard whose start has ended well. */
     volatile boolean stopsInOrder;
 
+    @SuppressWarnings("this-escape") // the fold and the store call back only after the start
     public OnDisk(Ground ground) {
         this.ground = ground;
         Found found = ground.found();
