@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.tier.owner.Tombstones;
 import java.io.EOFException;
 import java.io.IOException;
@@ -37,6 +38,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public void put(String name, Path content) throws IOException {
+        BlockingCalls.check();
         try {
             write(name, content);
         } catch (IOException e) {
@@ -65,6 +67,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public byte[] get(String name, long from, int length) throws IOException {
+        BlockingCalls.check();
         ByteBuffer bytes = ByteBuffer.allocate(length);
         try (FileChannel file = FileChannel.open(root.resolve(name), StandardOpenOption.READ)) {
             while (bytes.hasRemaining()) {
@@ -78,6 +81,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public List<Stored> list(String prefix) throws IOException {
+        BlockingCalls.check();
         Path top = root.resolve(prefix.substring(0, prefix.lastIndexOf('/') + 1));
         List<Stored> found = new ArrayList<>();
         try {
@@ -116,6 +120,7 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public void delete(String name) throws IOException {
+        BlockingCalls.check();
         Path file = root.resolve(name);
         if (Files.deleteIfExists(file)) {
             Disk.REAL.forceDirectory(Disk.directoryOf(file));

@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.runtime.Clock;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -80,6 +81,7 @@ final class S3Store implements ObjectStore {
     }
 
     private S3Client client() {
+        BlockingCalls.check();
         return CLIENTS.computeIfAbsent(
                 url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + silenceMax, service -> newClient());
     }

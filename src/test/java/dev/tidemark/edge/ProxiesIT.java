@@ -22,6 +22,7 @@ import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.DurableAt;
+import dev.tidemark.support.cluster.Patience;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -81,6 +82,7 @@ class ProxiesIT {
                 "TIDEMARK_TIER_URL",
                 Files.createDirectories(dir.resolve("tier")).toUri().toString());
         settings.put("TIDEMARK_CLUSTER_NAME", "proxied");
+        settings.put(Patience.SETTING, Patience.LONG);
         settings.put("TIDEMARK_CLUSTER_NODE", name);
         settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
         settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");

@@ -16,6 +16,7 @@ import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -34,7 +35,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A real server with fakes behind it. A blocked event loop fails {@link #close}. */
+/** A real server with fakes behind it. {@link #close} checks that no event loop stood still for long. */
 final class EdgeFixture implements AutoCloseable {
     static final Limits SMALL = new Limits(64 << 10, 256 << 10, 1_000, 1 << 20);
     /** Deadlines short enough to wait for. */
@@ -48,7 +49,7 @@ final class EdgeFixture implements AutoCloseable {
     final FakeReads reads = new FakeReads();
     final ScriptedGroups groups = new ScriptedGroups();
     final FakeIngest ingest = new FakeIngest(reads);
-    final List<String> blocked = new CopyOnWriteArrayList<>();
+    private final List<Long> stallsMs = new CopyOnWriteArrayList<>();
     volatile List<Health.Check> checks = new ArrayList<>();
     final HttpClient client = HttpClient.newHttpClient();
     final Vertx vertx;
@@ -91,8 +92,7 @@ final class EdgeFixture implements AutoCloseable {
                 .setWarningExceptionTimeUnit(TimeUnit.MILLISECONDS));
         ((VertxInternal) vertx)
                 .blockedThreadChecker()
-                .setThreadBlockedHandler(event ->
-                        blocked.add(event.thread().getName() + " for " + event.duration() / 1_000_000 + " ms"));
+                .setThreadBlockedHandler(event -> stallsMs.add(event.duration() / 1_000_000));
         Front.Options front =
                 forwards ? new Front.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false) : null;
         edge = newEdge(front, options, bodiesBytesMax, connectionsMax);
@@ -212,8 +212,6 @@ final class EdgeFixture implements AutoCloseable {
     @Override
     public void close() {
         await(vertx.close());
-        if (!blocked.isEmpty()) {
-            throw new AssertionError("an event loop was blocked: " + blocked);
-        }
+        stallsMs.forEach(ms -> Speed.expect("a task of an event loop", ms, 1_500));
     }
 }

@@ -12,6 +12,7 @@ import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.Patience;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.StoreUrl;
 import java.io.IOException;
@@ -39,6 +40,9 @@ abstract class NewerFormatContract {
 
     @TempDir
     Path work;
+
+    /** For the nodes that a test starts from now on. */
+    String deadAfter = Patience.LONG;
 
     /** The build that must refuse. */
     abstract String jar();
@@ -118,6 +122,7 @@ abstract class NewerFormatContract {
 
     ServerProcess node(String jar, String name, RedisProcess redis) throws IOException {
         Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
+        settings.put(Patience.SETTING, deadAfter);
         ServerProcess node = ServerProcess.launchJar(jar, work.resolve(name), settings, "serve", "--port", "0");
         node.awaitReady();
         return node;
@@ -180,6 +185,7 @@ abstract class NewerFormatContract {
     @ValueSource(booleans = {false, true})
     void aClusterStoresANewerSettingOnlyWithoutOlderNodesAndAPausedOneGetsNoShardBack(boolean redisIsEmptied)
             throws Exception {
+        deadAfter = Patience.SHORT;
         Path tier = work.resolve("mixed");
         String nextJar = NextBuild.jar(work);
         try (RedisProcess redis = RedisProcess.start();

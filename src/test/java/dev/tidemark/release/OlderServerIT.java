@@ -16,6 +16,7 @@ import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.cluster.Patience;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -82,6 +83,7 @@ class OlderServerIT extends NewerFormatContract {
     @Test
     @EnabledIf("isFirstRelease")
     void noStreamIsSpreadWhileSuchANodeLivesAndNoneJoinsAfterwards() throws Exception {
+        deadAfter = Patience.SHORT;
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess old = node(jar(), "old", redis);
                 ServerProcess present = node(ServerProcess.jar(), "present", redis)) {

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 
-/** The input of the main job: the real one if it lies beside the checkout, else generated lines of the same shape. */
+/** The input of the main job: generated lines, or the real ones of the folder that {@code -Dtidemark.data} names. */
 public final class Sample {
-    private static final Path REAL = Path.of(System.getProperty("tidemark.data", "../shared/data"));
+    private static final String REAL = System.getProperty("tidemark.data", "");
     private static final List<String> AIRPORTS =
             List.of("DTW", "LAS", "HNL", "SFO", "OAK", "PHX", "MHT", "BWI", "MDT", "GSO");
 
@@ -27,9 +27,8 @@ public final class Sample {
     }
 
     private static Path file(Path folder, String name, java.util.function.Supplier<String> generator) {
-        Path real = REAL.resolve(name);
-        if (Files.isRegularFile(real)) {
-            return real;
+        if (!REAL.isEmpty()) {
+            return Path.of(REAL, name);
         }
         try {
             return Files.writeString(folder.resolve(name), generator.get());

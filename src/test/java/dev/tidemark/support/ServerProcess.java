@@ -2,6 +2,7 @@ package dev.tidemark.support;
 
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +27,8 @@ import java.util.regex.Pattern;
 public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready on (https?://\\S+)");
 
+    private static final String CHECK_LOOPS = "-ea:dev.tidemark.runtime.BlockingCalls";
+
     /** Exit code of a JVM that has stopped in order because of SIGTERM. */
     public static final int TERMINATED = 143;
 
@@ -34,7 +37,9 @@ public final class ServerProcess implements AutoCloseable {
             Pattern.compile(" ERROR |^\\s+at [\\w.$/]+\\(|^(Caused by: )?[\\w.$]+(Exception|Error)(:|$)"
                     + "|Exception in thread|OutOfMemory|LEAK:|^# A fatal error");
 
+    /** A busy machine causes this line too. */
     private static final Pattern BLOCKED = Pattern.compile("has been blocked");
+
     private static final Pattern OUTAGE =
             Pattern.compile(BLOCKED + "|\njava\\.nio\\.channels\\.NotYetConnectedException");
 
@@ -70,11 +75,12 @@ public final class ServerProcess implements AutoCloseable {
     public static ServerProcess startJvm(Path data, Map<String, String> environment, List<String> jvm) {
         List<String> command = new ArrayList<>(List.of(java()));
         command.addAll(SharedClasses.use());
+        command.add(CHECK_LOOPS);
         command.add(TestJvms.FIRST_COMPILER);
         command.addAll(jvm);
         command.addAll(List.of("-jar", jar(), "serve", "--port", "0", "--data", data.toString()));
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(environment);
+        builder.environment().putAll(Patience.withDefault(environment));
         ServerProcess server = of(data, builder);
         server.awaitReady();
         return server;
@@ -90,6 +96,7 @@ public final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(before);
         command.add(java());
         command.addAll(SharedClasses.use());
+        command.add(CHECK_LOOPS);
         command.add("-Xmx512m");
         command.addAll(TestJvms.SHORT_WARM_UP);
         command.add(TestJvms.FIRST_COMPILER);
@@ -98,7 +105,7 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(List.of("serve", "--port", "0", "--data", data.toString()));
         command.addAll(List.of(flags));
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(environment);
+        builder.environment().putAll(Patience.withDefault(environment));
         return of(data, builder);
     }
 
@@ -107,13 +114,14 @@ public final class ServerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER));
         if (jar.equals(jar())) {
             command.addAll(SharedClasses.use());
+            command.add(CHECK_LOOPS);
         }
         command.addAll(TestJvms.SHORT_WARM_UP);
         command.addAll(List.of("-jar", jar));
         command.addAll(List.of(words));
         command.addAll(List.of("--data", data.toString()));
         ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(environment);
+        builder.environment().putAll(Patience.withDefault(environment));
         return of(data, builder);
     }
 
@@ -203,16 +211,20 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** What in its log should not be there: exceptions, errors, event loops that were blocked. */
+    /** What in its log should not be there: exceptions and errors, also those of {@code BlockingCalls}. */
     public List<String> troubles() {
-        return troubles(log());
+        return troublesBesides(BLOCKED);
     }
 
     /**
-     * As {@link #troubles}, of a server that was stopped and continued from outside, or cut off. It may say, with stack traces, that threads
-     * stood still, or that it heard of a connection before that was made.
+     * As {@link #troubles}, of a server that was stopped and continued from outside, or cut off. It may say, with a stack trace,
+     * that it heard of a connection before that was made.
      */
     public List<String> troublesBesidesOutage() {
+        return troublesBesides(OUTAGE);
+    }
+
+    private List<String> troublesBesides(Pattern harmless) {
         List<List<String>> messages = new ArrayList<>();
         for (String line : log()) {
             if (messages.isEmpty() || LOG_LINE.matcher(line).find()) {
@@ -220,24 +232,12 @@ public final class ServerProcess implements AutoCloseable {
             }
             messages.get(messages.size() - 1).add(line);
         }
-        messages.removeIf(message -> OUTAGE.matcher(String.join("\n", message)).find());
-        return troubles(messages.stream().flatMap(List::stream).toList());
-    }
-
-    private static List<String> troubles(List<String> all) {
-        int ready = 0;
-        while (ready < all.size() && !READY.matcher(all.get(ready)).find()) {
-            ready++;
-        }
-        List<String> troubles = new ArrayList<>();
-        for (int i = 0; i < all.size(); i++) {
-            // Until it is ready, it is the machine that blocks: it loads classes.
-            boolean blocked = i > ready && BLOCKED.matcher(all.get(i)).find();
-            if (blocked || TROUBLE.matcher(all.get(i)).find()) {
-                troubles.add(all.get(i));
-            }
-        }
-        return troubles;
+        messages.removeIf(
+                message -> harmless.matcher(String.join("\n", message)).find());
+        return messages.stream()
+                .flatMap(List::stream)
+                .filter(TROUBLE.asPredicate())
+                .toList();
     }
 
     /** @throws AssertionError with the log, if there is any trouble in it */

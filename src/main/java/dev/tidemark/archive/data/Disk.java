@@ -1,6 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.runtime.BlockingCalls;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,11 +25,13 @@ public class Disk {
 
     /** Number of bytes that can still be written there. */
     public long usableBytes(Path directory) {
+        BlockingCalls.check();
         return directory.toFile().getUsableSpace();
     }
 
     /** Waits until everything written to the file, also through mappings, is on disk. */
     public void force(Path file) throws IOException {
+        BlockingCalls.check();
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
@@ -36,6 +39,7 @@ public class Disk {
 
     /** Waits until the directory's entries are on disk. */
     public void forceDirectory(Path directory) throws IOException {
+        BlockingCalls.check();
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
@@ -43,6 +47,7 @@ public class Disk {
 
     /** Makes a directory and the missing ones above it, and forces the entry of each new one. */
     public static void createDirectories(Path directory) throws IOException {
+        BlockingCalls.check();
         Path absolute = directory.toAbsolutePath();
         if (Files.isDirectory(absolute)) {
             return;
@@ -70,6 +75,7 @@ public class Disk {
      * @param forced true to wait until that is on disk; otherwise the file may be the old one, torn or gone after a power loss
      */
     public static void replace(Path file, String content, boolean forced) throws IOException {
+        BlockingCalls.check();
         Path aside = file.resolveSibling(file.getFileName() + ".tmp");
         Files.writeString(aside, content);
         if (forced) {
@@ -91,6 +97,7 @@ public class Disk {
 
     /** The entries of a directory; none if it is missing, or isn't a directory. */
     public static List<Path> entries(Path directory) throws IOException {
+        BlockingCalls.check();
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.toList();
         } catch (NoSuchFileException | NotDirectoryException e) {
@@ -102,12 +109,14 @@ public class Disk {
 
     /** Bytes of the files in a directory; 0 if it can't be read. */
     public static long bytesIn(Path directory) {
+        BlockingCalls.check();
         File[] files = directory.toFile().listFiles();
         return files == null ? 0 : Stream.of(files).mapToLong(File::length).sum();
     }
 
     /** Removes a file, or a directory with everything in it. No error if it is gone already. */
     public static void deleteTree(Path root) throws IOException {
+        BlockingCalls.check();
         if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
             for (Path entry : entries(root)) {
                 deleteTree(entry);

@@ -8,6 +8,7 @@ import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
+import dev.tidemark.support.cluster.Patience;
 import dev.tidemark.support.load.Ledger;
 import dev.tidemark.support.load.ProducerWriter;
 import java.io.IOException;
@@ -46,7 +47,7 @@ final class ClusterHarness implements AutoCloseable {
     ClusterHarness(Path dir, NodeNetwork network, ClusterRedis redis, long seed) throws IOException {
         this.seed = seed;
         random = new Random(seed);
-        cluster = new LocalCluster(dir, network, redis);
+        cluster = new LocalCluster(dir, network, redis).deadAfter(Patience.SHORT);
         marks = new ClusterMarks(cluster.tier());
     }
 

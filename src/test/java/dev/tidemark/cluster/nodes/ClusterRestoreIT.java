@@ -51,9 +51,8 @@ class ClusterRestoreIT {
     @Timeout(Waiting.TEST_DEADLINE_S)
     static void backUp() throws Exception {
         NodeNetwork network = NodeNetwork.ofLoopback();
-        try (LocalCluster cluster = new LocalCluster(
-                        dir.resolve("old"), network, new ClusterRedis.WithSentinel(network.host()))
-                .patient()) {
+        try (LocalCluster cluster =
+                new LocalCluster(dir.resolve("old"), network, new ClusterRedis.WithSentinel(network.host()))) {
             cluster.start();
             Api api = cluster.api();
             assertEquals(

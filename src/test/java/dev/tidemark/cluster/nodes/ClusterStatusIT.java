@@ -47,7 +47,7 @@ class ClusterStatusIT {
     @BeforeAll
     static void start() throws IOException {
         NodeNetwork network = NodeNetwork.ofLoopback();
-        cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).patient();
+        cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).deadAfter("8s");
         cluster.start();
         asked = cluster.nodes().get(0).api();
         assertEquals(

@@ -12,6 +12,7 @@ import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
+import dev.tidemark.support.cluster.Patience;
 import dev.tidemark.support.load.FlightGateway;
 import dev.tidemark.support.load.Ledger;
 import io.vertx.core.json.JsonObject;
@@ -43,7 +44,8 @@ class ManyAppendsClusterIT {
     @BeforeAll
     static void start() throws IOException {
         NodeNetwork network = NodeNetwork.ofLoopback();
-        cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()));
+        cluster =
+                new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).deadAfter(Patience.SHORT);
         cluster.start();
     }
 

@@ -34,7 +34,7 @@ class ReplaceNodesIT {
 
     private LocalCluster newCluster() throws IOException {
         NodeNetwork network = NodeNetwork.ofLoopback();
-        return new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).patient();
+        return new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()));
     }
 
     private static Command cluster(Api node, String... words) {

@@ -14,6 +14,7 @@ import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.cluster.Patience;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -103,6 +104,7 @@ class TwoNodesIT {
                 "TIDEMARK_TIER_URL",
                 Files.createDirectories(dir.resolve("tier")).toUri().toString());
         settings.put("TIDEMARK_CLUSTER_NAME", "two");
+        settings.put(Patience.SETTING, Patience.LONG);
         settings.put("TIDEMARK_CLUSTER_NODE", name);
         settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
         settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");

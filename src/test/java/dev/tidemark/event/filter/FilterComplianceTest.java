@@ -17,10 +17,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The filters of the JSONPath Compliance Test Suite, if its file lies beside the checkout. */
+/** The filters of the JSONPath Compliance Test Suite, if {@code -Dtidemark.data} names the folder of its file. */
 class FilterComplianceTest {
-    private static final Path SUITE =
-            Path.of(System.getProperty("tidemark.data", "../shared/data"), "jsonpath-cts.json");
+    private static final String DATA = System.getProperty("tidemark.data", "");
 
     private static final Pattern ONE_FILTER = Pattern.compile("\\$\\s*\\[\\s*\\?(.*)]", Pattern.DOTALL);
     private static final Pattern STRING = Pattern.compile("\"(\\\\.|[^\"\\\\])*\"|'(\\\\.|[^'\\\\])*'");
@@ -31,11 +30,11 @@ class FilterComplianceTest {
 
     @Test
     void ourPartGivesTheSuitesResultsAndTheRestIsRefused() throws IOException {
-        SkippedTests.unless(Files.isRegularFile(SUITE), "the JSONPath Compliance Test Suite isn't at " + SUITE);
+        SkippedTests.unless(!DATA.isEmpty(), "-Dtidemark.data names no folder with jsonpath-cts.json");
         int right = 0;
         int invalid = 0;
         int outside = 0;
-        for (Object each : new JsonObject(Files.readString(SUITE)).getJsonArray("tests")) {
+        for (Object each : new JsonObject(Files.readString(Path.of(DATA, "jsonpath-cts.json"))).getJsonArray("tests")) {
             JsonObject test = (JsonObject) each;
             Matcher selector = ONE_FILTER.matcher(test.getString("selector"));
             if (!selector.matches()) {

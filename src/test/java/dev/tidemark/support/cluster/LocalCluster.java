@@ -51,9 +51,9 @@ public final class LocalCluster implements AutoCloseable {
         start(null);
     }
 
-    /** Makes the nodes wait longer for a silent one, so that a busy machine moves no shards. Comes before the start. */
-    public LocalCluster patient() {
-        moreSettings = Map.of("TIDEMARK_CLUSTER_DEAD_AFTER", "8s");
+    /** Replaces the usual {@link Patience}, for a test of a silent node. Comes before the start. */
+    public LocalCluster deadAfter(String silence) {
+        moreSettings = Map.of(Patience.SETTING, silence);
         return this;
     }
 
