@@ -1,5 +1,6 @@
 package dev.tidemark.support.build;
 
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,27 +17,19 @@ public final class NpmModules {
         return install("wscat").resolve("node_modules/wscat/bin/wscat").toString();
     }
 
-    /** Installs the modules of a folder into {@code target}, in the versions of its lock file, beside copies of its scripts. */
+    /** The folder with these modules and copies of their scripts. Installs them, unless {@code .ci/install} has done so. */
     public static Path install(String name) throws IOException, InterruptedException {
-        String npm = Program.NPM.path();
-        Path folder = Files.createDirectories(Path.of("target", "npm", name + System.getProperty("tidemark.jvm", "")));
-        try (Stream<Path> files = Files.list(Path.of("src", "test", "npm", name))) {
-            for (Path file : files.toList()) {
-                Files.write(folder.resolve(file.getFileName()), Files.readAllBytes(file));
-            }
-        }
-        Path log = folder.resolve("npm.log");
-        List<String> command = List.of(npm, "ci", "--ignore-scripts", "--no-audit", "--no-fund");
-        Process install = new ProcessBuilder(command)
-                .directory(folder.toFile())
+        var unused = Program.NPM.path();
+        Path log = Files.createTempFile(Path.of("target"), "npm", ".log");
+        Process install = new ProcessBuilder(".ci/npm-modules", name)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        if (!install.waitFor(120, TimeUnit.SECONDS) || install.exitValue() != 0) {
+        if (!install.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS) || install.exitValue() != 0) {
             install.destroyForcibly();
-            System.err.println(Files.readString(log));
-            throw Program.NPM.missing("can't install " + name);
+            throw Program.NPM.missing("can't install " + name + ": see " + log);
         }
-        return folder;
+        Files.delete(log);
+        return Path.of("target", "npm", name);
     }
 }
