@@ -2,6 +2,6 @@ apiVersion: v2
 name: tidemark
 description: Event streams that never lose their past, as a single server or a cluster.
 type: application
-version: 0.2.0
-appVersion: 0.2.0-SNAPSHOT
+version: 0.4.0
+appVersion: 0.4.0
 kubeVersion: ">=1.25.0-0"

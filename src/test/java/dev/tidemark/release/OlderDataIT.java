@@ -34,7 +34,7 @@ class OlderDataIT {
 
     /** Format 2 is that of clusters; {@link OlderServerIT} upgrades one. */
     @ParameterizedTest
-    @ValueSource(strings = {"releases/adccb575/samples", "formats/3", "formats/4", "formats/5", "formats/6"})
+    @ValueSource(strings = {"releases/0.1.0/samples", "formats/3", "formats/4", "formats/5", "formats/6"})
     void theFormatRisesOnlyWithAuto(String sample) throws Exception {
         Release.tar("-xzf", Path.of("src/test/resources", sample + ".tar.gz"), "--no-same-owner", "-C", work);
         recorded = new JsonObject(Files.readString(work.resolve("recorded.json")));

@@ -208,7 +208,12 @@ class OlderServerIT extends NewerFormatContract {
         }
     }
 
+    boolean lacksDurableStreams() {
+        return format() < StoredFormat.DURABLE_STREAMS;
+    }
+
     @Test
+    @EnabledIf("lacksDurableStreams")
     void placesWithStreamsOfTheDurableStreamsProtocolAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(DurableFormatIT.SAMPLE, "copy");
     }

@@ -59,7 +59,9 @@ final class Recorder {
                 new GroupFormatIT(),
                 new LifetimeFormatIT(),
                 new YoungFormatIT(),
-                new OrderKeyFormatIT())) {
+                new OrderKeyFormatIT(),
+                new PiecesFormatIT(),
+                new DurableFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

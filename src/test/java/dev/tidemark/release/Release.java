@@ -22,6 +22,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   surface.txt      see {@link Surface}
+ *   python.txt       the same of the Python client, see test_surface.py
  *   samples.tar.gz   recorded.json    what the release answered
  *                    data/ tier/      a server that was killed with unfolded events
  *                    stopped-tier/    its tier after an earlier stop in order; backup/ and export.ndjson are of that time, too

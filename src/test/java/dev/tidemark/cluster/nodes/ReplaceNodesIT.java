@@ -18,6 +18,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,8 +58,19 @@ class ReplaceNodesIT {
 
     @Test
     void eachNodeIsDrainedStoppedAndReplaced() throws Exception {
+        drainAndReplaceEachNode(null);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "tidemark.release.format", matches = "9|\\d\\d+")
+    void fromAReleaseThatDrains() throws Exception {
+        drainAndReplaceEachNode(Objects.requireNonNull(System.getProperty("tidemark.release.jar")));
+    }
+
+    /** @param jar of the first nodes; null for the present build */
+    private void drainAndReplaceEachNode(String jar) throws Exception {
         try (LocalCluster cluster = newCluster()) {
-            cluster.start();
+            cluster.start(jar);
             try (ClusterClients clients = new ClusterClients(cluster)) {
                 for (NodeProcess node : cluster.nodes()) {
                     clients.awaitAppends();
@@ -77,8 +89,8 @@ class ReplaceNodesIT {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
-    void fromARelease() throws Exception {
+    @EnabledIfSystemProperty(named = "tidemark.release.format", matches = "6")
+    void fromAReleaseWithoutDrains() throws Exception {
         try (LocalCluster cluster = newCluster()) {
             cluster.start(System.getProperty("tidemark.release.jar"));
             List<NodeProcess> nodes = cluster.nodes();

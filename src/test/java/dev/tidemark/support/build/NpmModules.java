@@ -4,9 +4,7 @@ import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Programs for Node that others wrote, from {@code src/test/npm}. */
 public final class NpmModules {
