@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * file         {"format":1,"name":"quakes","generation":"04Kq…","created":1764440000123,"deleted":false,…}
  * description  {"generation":"04Kq…","created":1764440000123,"stripes":1,…}
  * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
- *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0},"after_loss":1764430000456,
+ *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0,"idle_from":1},"after_loss":1764430000456,
  *              "events_format":7,"revision":3
  * </pre>
  *
@@ -118,7 +118,8 @@ public final class RecordText {
         }
         StreamRecord.Life life = record.life();
         if (life != null) {
-            json.put("life", JsonObject.of("from", life.fromMs(), "key_gone", life.keyGoneMs()));
+            JsonObject times = JsonObject.of("from", life.fromMs(), "key_gone", life.keyGoneMs());
+            json.put("life", life.idleFromMs() == 0 ? times : times.put("idle_from", life.idleFromMs()));
         }
         if (record.afterLoss() != 0) {
             json.put("after_loss", record.afterLoss());
@@ -147,7 +148,10 @@ public final class RecordText {
                 json.getLong("revision", 0L),
                 ends == null ? null : keyEnds(ends),
                 member == null ? null : membership(member),
-                life == null ? null : new StreamRecord.Life(life.getLong("from", 0L), life.getLong("key_gone", 0L)),
+                life == null
+                        ? null
+                        : new StreamRecord.Life(
+                                life.getLong("from", 0L), life.getLong("key_gone", 0L), life.getLong("idle_from", 0L)),
                 json.getLong("after_loss", 0L),
                 json.getInteger("events_format", 0));
     }

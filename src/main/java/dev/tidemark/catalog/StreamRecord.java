@@ -63,10 +63,19 @@ public record StreamRecord(
     /**
      * The times that a stream's events don't tell, Unix milliseconds.
      *
-     * @param fromMs no lifetime begins before this: the last change of a lifetime, or a time after the last import
+     * @param fromMs {@code expire_after} begins no earlier: the last change of a lifetime, or a time after the last import or read
      * @param keyGoneMs since when the key of an adopted stream is known to be gone; 0 if it isn't
+     * @param idleFromMs the same as {@code fromMs} without reads, for {@code finish_after_idle}; 0 if there is no difference. An older server
+     *     drops it, and finishes later
      */
-    public record Life(long fromMs, long keyGoneMs) {}
+    public record Life(long fromMs, long keyGoneMs, long idleFromMs) {
+        /** Stands for the time of creation, so that many streams have the same attributes. */
+        private static final long CREATION = 1;
+
+        public Life(long fromMs, long keyGoneMs) {
+            this(fromMs, keyGoneMs, 0);
+        }
+    }
 
     /** The record of a stream without a {@link Life}. */
     public StreamRecord(
@@ -97,7 +106,7 @@ public record StreamRecord(
         boolean anew = Stream.of(Setting.values())
                 .anyMatch(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
-        Life next = anew ? new Life(Math.max(nowMs, lifeFromMs()), keyGoneMs()) : life;
+        Life next = anew ? lifeAfter(nowMs, 0, keyGoneMs()) : life;
         return new StreamRecord(
                 id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss, eventsFormat);
     }
@@ -138,9 +147,21 @@ public record StreamRecord(
                         format);
     }
 
-    /** The time before which no lifetime begins, Unix milliseconds. */
+    /** The time before which {@code expire_after} doesn't begin, Unix milliseconds. */
     public long lifeFromMs() {
         return life == null ? createdMs : Math.max(createdMs, life.fromMs);
+    }
+
+    /** The same for {@code finish_after_idle}. */
+    public long idleFromMs() {
+        return life == null || life.idleFromMs == 0 ? lifeFromMs() : Math.max(createdMs, life.idleFromMs);
+    }
+
+    /** The life after a write and a read at these times, 0 for none. No time goes back. */
+    public Life lifeAfter(long writeMs, long readMs, long keyGoneMs) {
+        long idleMs = Math.max(writeMs, idleFromMs());
+        long fromMs = Math.max(Math.max(writeMs, readMs), lifeFromMs());
+        return new Life(fromMs, keyGoneMs, idleMs == fromMs ? 0 : idleMs == createdMs ? Life.CREATION : idleMs);
     }
 
     /** See {@link Life}. */

@@ -324,12 +324,14 @@ public final class IdleStreams {
 
     /** @param newest the end of the stream as its keeper has seen it, which may be that of a loss */
     private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest) {
-        long lifetimeMs = stored.finish() == null ? settings.lifetimeMs() : settings.expireAfterMs();
+        long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
-        long lifeFromMs =
-                Math.max(stored.record().lifeFromMs(), Math.max(stored.last().ms(), lostMs));
+        long lastMs = Math.max(stored.last().ms(), lostMs);
+        long endsMs = Math.min(
+                Lifetimes.after(Math.max(stored.record().lifeFromMs(), lastMs), settings.expireAfterMs()),
+                Lifetimes.after(Math.max(stored.record().idleFromMs(), lastMs), idleMs));
         long dueMs = Math.min(
-                Math.min(settings.expireAtMs(), Lifetimes.after(lifeFromMs, lifetimeMs)),
+                Math.min(settings.expireAtMs(), endsMs),
                 Math.min(
                         Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()),
                         Lifetimes.after(

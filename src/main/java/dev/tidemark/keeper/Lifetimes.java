@@ -43,16 +43,34 @@ public final class Lifetimes {
     private final StreamDirectory streams;
     private final Sources sources;
     private final Clock clock;
+    final DoubtedUses doubted;
 
     Lifetimes(StreamDirectory streams, Sources sources, Clock clock) {
         this.streams = streams;
         this.sources = sources;
         this.clock = clock;
+        doubted = new DoubtedUses(
+                clock,
+                (stream, use) -> streams.changes.run(
+                        stream.name(),
+                        () -> streams.catalog.revise(
+                                stream.entry,
+                                record -> record.with(
+                                        record.lifeAfter(use.writeMs(), use.readMs(), record.keyGoneMs())))));
+    }
+
+    /** See {@link DoubtedUses#settle}. */
+    public void settleDoubts() {
+        doubted.settle();
     }
 
     // ---- times, Unix milliseconds; Long.MAX_VALUE for never. Those of a stream that isn't open may be too early.
 
     private static long lifeSinceMs(KeeperStream stream) {
+        return Math.max(idleSinceMs(stream), stream.entry.record().lifeFromMs());
+    }
+
+    private static long idleSinceMs(KeeperStream stream) {
         StreamRecord record = stream.entry.record();
         if (stream.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.lifeFromMs());
@@ -61,7 +79,7 @@ public final class Lifetimes {
         long newestMs = stream.id().generation().isAdopted()
                 ? 0
                 : stream.newestKnown().ms() + stream.settings().acceptanceWindowMs();
-        return Math.max(record.lifeFromMs(), newestMs);
+        return Math.max(record.idleFromMs(), newestMs);
     }
 
     static long after(long sinceMs, long lifetimeMs) {
@@ -78,7 +96,7 @@ public final class Lifetimes {
         return stream.finish() != null
                 ? Long.MAX_VALUE
                 : after(
-                        Math.max(lifeSinceMs(stream), writableSinceMs),
+                        Math.max(idleSinceMs(stream), writableSinceMs),
                         stream.settings().finishAfterIdleMs());
     }
 
@@ -102,6 +120,7 @@ public final class Lifetimes {
     private boolean isOver(KeeperStream stream, long atMs) {
         return atMs <= clock.wallMs()
                 && clock.trouble().isEmpty()
+                && !doubted.isDue(stream)
                 && !stream.isDeleted()
                 && stream.snapshot().isOpen()
                 && stream.isOurs()
@@ -126,6 +145,7 @@ public final class Lifetimes {
                     ExpectedEnd end = new ExpectedEnd(null, stream.newest());
                     return isOver(stream, finishesMs(stream, writableSinceMs))
                             ? appends.append(stream, 0, List.of(Finish.event(Finish.IDLE)), null, end)
+                                    .onSuccess(finished -> doubted.written(stream))
                                     .<Void>mapEmpty()
                             : Future.succeededFuture();
                 }))
@@ -184,8 +204,9 @@ public final class Lifetimes {
             return streams.update(
                     stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
+        doubted.written(stream);
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
-                ? renewLifetime(stream, clock.wallMs())
+                ? renewLifetime(stream, clock.wallMs(), 0)
                 : Future.succeededFuture();
     }
 
@@ -220,20 +241,21 @@ public final class Lifetimes {
         long goneMs = stream.entry.record().keyGoneMs();
         if (key == Sources.Key.UNKNOWN
                 || (key == Sources.Key.GONE) == (goneMs != 0)
+                || (key == Sources.Key.GONE && !clock.doubt().isEmpty())
                 || !clock.trouble().isEmpty()) {
             return Future.succeededFuture();
         }
         long nextMs = key == Sources.Key.GONE ? clock.wallMs() : 0;
-        return streams.catalog.revise(
-                stream.entry, record -> record.with(new StreamRecord.Life(record.lifeFromMs(), nextMs)));
+        return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(0, 0, nextMs)));
     }
 
     /** See {@link Streams#prepare}. */
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
+        doubted.written(stream);
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
             Problem refusal = stream.refusalOfFinish();
-            return refusal == null ? renewLifetime(stream, 0) : Future.failedFuture(refusal);
+            return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
         }
         long lifetimeMs = events.get(0).importId() == null
                 ? Units.NONE
@@ -242,13 +264,14 @@ public final class Lifetimes {
             return null;
         }
         long leadMs = Math.min(IMPORT_LEAD_MS, lifetimeMs / 4);
-        return stream.entry.record().lifeFromMs() >= clock.wallMs() + leadMs / 2
+        return stream.entry.record().idleFromMs() >= clock.wallMs() + leadMs / 2
                 ? null
-                : renewLifetime(stream, clock.wallMs() + leadMs);
+                : renewLifetime(stream, clock.wallMs() + leadMs, 0);
     }
 
     /** See {@link Streams#renew}. In the turn of the name, where an expiry is decided too. */
     Future<Void> renew(KeeperStream stream) {
+        doubted.read(stream);
         if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {
             return Future.succeededFuture();
         }
@@ -257,18 +280,17 @@ public final class Lifetimes {
                 stream.name(),
                 () -> lifeSinceMs(stream) >= clock.wallMs() || !clock.trouble().isEmpty()
                         ? Future.succeededFuture()
-                        : renewLifetime(stream, clock.wallMs() + leadMs));
+                        : renewLifetime(stream, 0, clock.wallMs() + leadMs));
     }
 
     /** Lets a lifetime that runs from the last use begin at the end of a slow creation. In the turn of the name. */
     Future<Void> created(KeeperStream stream) {
         return stream.settings().expiresFromUse() && clock.wallMs() - stream.createdMs() > CREATION_MS
-                ? renewLifetime(stream, clock.wallMs() + CREATION_MS).otherwiseEmpty()
+                ? renewLifetime(stream, clock.wallMs() + CREATION_MS, 0).otherwiseEmpty()
                 : Future.succeededFuture();
     }
 
-    private Future<Void> renewLifetime(KeeperStream stream, long ms) {
-        return streams.catalog.revise(
-                stream.entry, record -> record.with(new StreamRecord.Life(Math.max(ms, record.lifeFromMs()), 0)));
+    private Future<Void> renewLifetime(KeeperStream stream, long writeMs, long readMs) {
+        return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(writeMs, readMs, 0)));
     }
 }

@@ -452,6 +452,7 @@ public final class StreamDirectory implements Streams {
                     if (others != null) {
                         others.created(stream);
                     }
+                    lifetimes.doubted.written(stream);
                     tell(stream);
                     return new Created(stream, true);
                 })
@@ -463,12 +464,16 @@ public final class StreamDirectory implements Streams {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
         }
+        long idleFromMs = stream.entry.record().idleFromMs();
         return catalog.change(
                         stream.entry,
                         changed,
                         adoption,
                         settings -> checkWindow(stream, settings).compose(valid -> foldSorted(stream, settings)))
                 .compose(stored -> {
+                    if (stream.entry.record().idleFromMs() != idleFromMs) {
+                        lifetimes.doubted.written(stream);
+                    }
                     if (stream.isIdle() || stream.isUnopened()) {
                         // The rounds must see the new settings.
                         var unused = stream.open();

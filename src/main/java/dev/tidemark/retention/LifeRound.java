@@ -123,6 +123,9 @@ public final class LifeRound {
         boolean well = !stopped && writable.getAsBoolean() && clock.trouble().isEmpty();
         // A clock that was ahead must not hold up finishes until its time comes again.
         writableSinceMs = well ? Math.min(writableSinceMs, nowMs) : nowMs + BEAT_MS;
+        if (well) {
+            lifetimes.settleDoubts();
+        }
         while (well && looking.size() < LOOKS_AT_ONCE && !queue.isEmpty() && queue.first().atMs <= nowMs) {
             KeeperStream stream = Objects.requireNonNull(queue.pollFirst()).stream;
             queued.remove(stream);

@@ -4,8 +4,8 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.client.Appended;
 import dev.tidemark.event.ExpectedEnd;
-import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ProducerRequest;
@@ -22,6 +22,8 @@ import dev.tidemark.keeper.NoSources;
 import dev.tidemark.keeper.SimulatedKeepers;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.runtime.CheckedClock;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.stream.Appends;
@@ -43,7 +45,7 @@ final class LifeProcess implements RecordStore, Appends {
 
     LifeProcess(LifeSimulation world, List<StreamRule> rules) {
         this.world = world;
-        FakeClock clock = world.clock;
+        Clock clock = world.checksClock ? new CheckedClock(world.clock) : world.clock;
         RecoveredState recovered = RecoveredState.of(new Evidence(
                 new Evidence.Reserved(world.reservation, 0, true),
                 Evidence.Acknowledged.NONE,

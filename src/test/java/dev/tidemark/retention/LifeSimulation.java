@@ -93,13 +93,17 @@ final class LifeSimulation {
     final Map<StreamName, String> records = new TreeMap<>();
     ReservationFile.Reservation reservation;
     boolean away;
+
+    /** True if the next process doubts jumps of the clock, as a server does. */
+    boolean checksClock;
+
     int ends;
 
     private final List<Sent> sent = new ArrayList<>();
     private final Map<StreamId, List<Long>> idleTimes = new LinkedHashMap<>();
     private final Map<StreamId, Buried> buried = new HashMap<>();
     private final List<String> wrong = new ArrayList<>();
-    private LifeProcess process;
+    LifeProcess process;
 
     /** The id of a finish may then be lower than the time of its decision. */
     private boolean steppedBack;
@@ -189,7 +193,7 @@ final class LifeSimulation {
         }
     }
 
-    private void pass(long ms) {
+    void pass(long ms) {
         for (long left = ms; left > 0; left -= 25) {
             clock.advanceMs(Math.min(25, left));
             process.tick();
@@ -197,7 +201,7 @@ final class LifeSimulation {
         }
     }
 
-    private void append(StreamName name, boolean finishes) {
+    void append(StreamName name, boolean finishes) {
         Sent append = new Sent();
         append.lowestMs = clock.wallMs();
         EventId old = name.value().equals("imported")
@@ -247,7 +251,7 @@ final class LifeSimulation {
         redis.deliver();
     }
 
-    private void restart() {
+    void restart() {
         process.alive = false;
         redis.dropConnections();
         loop.kill();

@@ -83,7 +83,7 @@ record Head(
                 record.revision(),
                 record.keyEnds(),
                 null,
-                life == null ? null : new StreamRecord.Life(0, life.keyGoneMs()),
+                life == null ? null : new StreamRecord.Life(0, life.keyGoneMs(), life.idleFromMs()),
                 record.afterLoss(),
                 record.eventsFormat());
         return new Head(
@@ -133,7 +133,7 @@ record Head(
                 parsed.revision(),
                 parsed.keyEnds(),
                 null,
-                life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs()),
+                life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs(), life.idleFromMs()),
                 parsed.afterLoss(),
                 parsed.eventsFormat());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;

@@ -86,7 +86,7 @@ class HeadTest {
                 random.nextInt(3),
                 adopted ? new StreamRecord.KeyEnds(number(random), position(random)) : null,
                 null,
-                random.nextBoolean() ? null : new StreamRecord.Life(number(random), number(random)),
+                random.nextBoolean() ? null : new StreamRecord.Life(number(random), number(random), number(random)),
                 number(random),
                 0);
     }

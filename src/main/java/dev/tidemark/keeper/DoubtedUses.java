@@ -1,0 +1,84 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiFunction;
+
+/**
+ * The uses of streams while a jump of the clock is in doubt, as it is after a machine's sleep. Ids and records have the old time then. If the
+ * jump is believed, the uses go on record with the new time; otherwise they are forgotten. Any thread, and one for {@link #settle}.
+ */
+final class DoubtedUses {
+    private static final int WRITES_AT_ONCE = 256;
+
+    /** The last write and the last read by the machine's clock; 0 for none. */
+    record Use(long writeMs, long readMs) {
+        private Use before(Use next) {
+            return new Use(next.writeMs == 0 ? writeMs : next.writeMs, next.readMs == 0 ? readMs : next.readMs);
+        }
+
+        /** Without the times that haven't become true. */
+        private Use upTo(long nowMs) {
+            return new Use(writeMs <= nowMs ? writeMs : 0, readMs <= nowMs ? readMs : 0);
+        }
+    }
+
+    private static final Use NONE = new Use(0, 0);
+
+    private final Clock clock;
+    private final BiFunction<KeeperStream, Use, Future<Void>> store;
+    /** Sorted, so that a simulation repeats. */
+    private final Map<KeeperStream, Use> uses = new ConcurrentSkipListMap<>(
+            Comparator.comparingLong(stream -> stream.id().generation().number()));
+
+    private Future<?> storing = Future.succeededFuture();
+
+    DoubtedUses(Clock clock, BiFunction<KeeperStream, Use, Future<Void>> store) {
+        this.clock = clock;
+        this.store = store;
+    }
+
+    /** Notes anything that lets both lifetimes begin anew. */
+    void written(KeeperStream stream) {
+        if (stream.settings().lifetimeMs() != Units.NONE && !clock.doubt().isEmpty()) {
+            uses.merge(stream, new Use(clock.latestMs(), 0), Use::before);
+        }
+    }
+
+    void read(KeeperStream stream) {
+        if (stream.settings().expiresFromUse() && !clock.doubt().isEmpty()) {
+            uses.merge(stream, new Use(0, clock.latestMs()), Use::before);
+        }
+    }
+
+    /** True if the stream's record lacks a use that counts. */
+    boolean isDue(KeeperStream stream) {
+        return !uses.getOrDefault(stream, NONE).upTo(clock.wallMs()).equals(NONE);
+    }
+
+    /** Stores or forgets some uses, once the doubt is over. Call it again and again. */
+    void settle() {
+        if (uses.isEmpty() || !storing.isComplete() || !clock.doubt().isEmpty()) {
+            return;
+        }
+        storing = Future.join(uses.entrySet().stream()
+                .limit(WRITES_AT_ONCE)
+                .map(entry -> settle(entry.getKey(), entry.getValue()))
+                .toList());
+    }
+
+    private Future<Void> settle(KeeperStream stream, Use use) {
+        Use believed = use.upTo(clock.wallMs());
+        Future<Void> stored =
+                believed.equals(NONE) || stream.isDeleted() ? Future.succeededFuture() : store.apply(stream, believed);
+        return stored.andThen(done -> {
+            if (done.succeeded()) {
+                uses.remove(stream, use);
+            }
+        });
+    }
+}
