@@ -15,6 +15,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.Backup;
 import dev.tidemark.tier.BackupCut;
+import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.DirectoryStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,9 +23,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -82,9 +85,22 @@ final class BackupCommand implements Callable<Integer> {
                     stream.number("spread", 1));
         }
         try {
-            Backup backup = Backup.open(new DirectoryStore(directory));
+            DirectoryStore store = new DirectoryStore(directory);
+            Backup backup = Backup.open(store);
             backup.streams(streams.keySet());
-            streams.forEach((stream, members) -> backUp(new Source(client, stream, Map.of()), members, backup));
+            Set<StreamId> lacking = new LinkedHashSet<>(streams.keySet());
+            BackupRun.lacks(store, lacking);
+            try {
+                streams.forEach((stream, members) -> {
+                    int failedBefore = failures;
+                    backUp(new Source(client, stream, Map.of()), members, backup);
+                    if (failures == failedBefore) {
+                        lacking.remove(stream);
+                    }
+                });
+            } finally {
+                BackupRun.lacks(store, lacking);
+            }
             backup.holes().forEach(terminal::note);
             failures += backup.holes().size();
         } catch (IOException e) {

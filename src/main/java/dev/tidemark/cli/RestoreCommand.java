@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
@@ -67,6 +68,7 @@ final class RestoreCommand implements Callable<Integer> {
             List<String> leftOut = OfflineRestore.run(store, data, this::report, terminal::note);
             leftOut.forEach(terminal::note);
             members = leftOut.size();
+            BackupRun.warning(store).ifPresent(terminal::note);
             BackupCheck check = new BackupCheck(store);
             if (check.isOfShard()) {
                 terminal.note("this is one shard of a cluster; the streams of the others aren't restored");

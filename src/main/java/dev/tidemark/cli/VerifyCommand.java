@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
@@ -191,6 +192,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     /** Checks a backup, a server's tier or a shard's. Returns false if that lacks what was asked for. */
     private boolean backup(ObjectStore store) throws IOException {
+        BackupRun.warning(store).ifPresent(terminal::note);
         BackupCheck check = new BackupCheck(store);
         checked = inShard.strip();
         if (stream == null) {

@@ -8,6 +8,7 @@ import dev.tidemark.cluster.init.InitNote.State;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.spread.Spread;
 import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
@@ -57,6 +58,7 @@ public final class ClusterRestore {
         List<StreamRecord> records =
                 contents.streams().stream().map(TierContents.Held::record).toList();
         checkSource(contents, records);
+        BackupRun.warning(backup).ifPresent(progress);
         checkDamage();
 
         InitNote note = new InitNote(
