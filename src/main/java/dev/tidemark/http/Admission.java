@@ -37,7 +37,7 @@ final class Admission {
 
     private static final int LOGGED_MAX = 100;
 
-    private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
+    private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "[::]");
     private static final String PREFLIGHT_METHODS = "GET, HEAD, PUT, POST, DELETE";
     private static final String PREFLIGHT_HEADERS = "Content-Type, Content-Encoding, Accept, Authorization, Event-Time,"
             + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID, "
@@ -59,7 +59,7 @@ final class Admission {
 
     /** @throws IllegalArgumentException naming a malformed host or origin */
     Admission(HttpOptions options) {
-        listensEverywhere = ANY_ADDRESS.contains(options.host());
+        listensEverywhere = ANY_ADDRESS.contains(inAuthority(options.host()));
         List<String> names = new ArrayList<>(options.hosts());
         names.addAll(List.of("localhost", "[::1]", listensEverywhere ? "localhost" : inAuthority(options.host())));
         for (String host : names) {
@@ -138,16 +138,18 @@ final class Admission {
         }
     }
 
-    /** An address as it stands in a {@code Host} header, where IPv6 has brackets. */
+    /** An address as it stands in a {@code Host} header, where IPv6 has brackets. Each address has one spelling here. */
     private static String inAuthority(String address) {
-        String lower = address.toLowerCase(Locale.ROOT);
-        return lower.indexOf(':') < 0 ? lower : "[" + lower + "]";
+        byte[] ipv6 = address.indexOf(':') < 0 ? null : NetUtil.createByteArrayFromIpAddressString(address);
+        return ipv6 == null ? address.toLowerCase(Locale.ROOT) : "[" + NetUtil.bytesToIpAddress(ipv6) + "]";
     }
 
     /** Host in lower case and port, -1 if none was given; null if the text is anything else. */
     private static @Nullable HostAndPort parseOrNull(String written) {
         HostAndPort parsed = HostAndPort.parseAuthority(written.toLowerCase(Locale.ROOT), -1);
-        return parsed == null || parsed.host().isEmpty() ? null : parsed;
+        return parsed == null || parsed.host().isEmpty()
+                ? null
+                : HostAndPort.authority(inAuthority(parsed.host()), parsed.port());
     }
 
     // ---- origins

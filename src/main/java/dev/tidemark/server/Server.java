@@ -1,12 +1,12 @@
 package dev.tidemark.server;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
+import dev.tidemark.server.health.DirectMemory;
 import dev.tidemark.server.health.ProcessMetrics;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.LiveLogParts;
@@ -14,7 +14,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
@@ -149,17 +148,9 @@ public final class Server {
             System.setProperty(TASKS_MS, "100");
         }
         if (System.getProperty(DIRECT_BYTES_MAX) == null) {
-            System.setProperty(DIRECT_BYTES_MAX, Long.toString(directBytesMax() / 8 * 7));
+            System.setProperty(DIRECT_BYTES_MAX, Long.toString(DirectMemory.bytesMax() / 8 * 7));
         }
         return Vertx.vertx(options);
-    }
-
-    /** The JVM's limit for memory outside the heap. By default this is the size of the heap. */
-    private static long directBytesMax() {
-        long set = Long.parseLong(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-                .getVMOption("MaxDirectMemorySize")
-                .getValue());
-        return set > 0 ? set : Runtime.getRuntime().maxMemory();
     }
 
     private static String reason(Throwable cause) {

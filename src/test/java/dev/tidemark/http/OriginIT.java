@@ -246,4 +246,10 @@ class OriginIT {
             assertEquals(403, raw.answer().status());
         }
     }
+
+    @Test
+    void anAddressOfIpv6CountsInEachSpelling() throws Exception {
+        assertEquals(200, statusWithHost("1.1", "Host: [0:0:0:0:0:0:0:1]:8440"));
+        assertEquals(403, statusWithHost("1.1", "Host: [::2]:8440"));
+    }
 }

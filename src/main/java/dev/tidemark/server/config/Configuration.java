@@ -109,7 +109,10 @@ public record Configuration(
             throw new ConfigurationException("cluster.url: https needs http.tls.certificate and http.tls.key");
         }
         String host = nodeUrl(values).getHost();
-        if (host == null || host.equals("0.0.0.0") || (isLoopback(host) && !hasLocalRedis(values))) {
+        if (host == null
+                || host.equals("0.0.0.0")
+                || host.matches("\\[[0:]+]")
+                || (isLoopback(host) && !hasLocalRedis(values))) {
             throw new ConfigurationException("cluster.url: nodes on other machines can't call " + nodeUrl(values)
                     + "; set cluster.listen or cluster.url to an address of this machine in their network");
         }
@@ -130,7 +133,8 @@ public record Configuration(
 
     /** The URL for clients that reach this server under a host and a port. */
     public String url(String host, int port) {
-        return (isTls() ? "https://" : "http://") + host + ":" + port;
+        boolean lacksBrackets = host.contains(":") && !host.startsWith("[");
+        return (isTls() ? "https://" : "http://") + (lacksBrackets ? "[" + host + "]" : host) + ":" + port;
     }
 
     /** The address under which other nodes reach this one. */

@@ -4,6 +4,7 @@ import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.tier.StoreUrl;
+import io.netty.util.NetUtil;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -263,19 +264,10 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<String> CLUSTER_NODE = key(
             "cluster.node", ValueForm.text("[A-Za-z0-9._-]{1,64}", "auto, or 1 to 64 of A-Z a-z 0-9 . _ -"), "auto");
     /** Address on which this node listens for the others. */
-    public static final ConfigurationKey<String> CLUSTER_LISTEN = key(
-            "cluster.listen",
-            ValueForm.text(
-                    "[A-Za-z0-9._-]{1,253}:[1-9]\\d{0,4}",
-                    "an address of this machine and a port, such as 10.0.0.5:8441"),
-            "127.0.0.1:8441");
+    public static final ConfigurationKey<String> CLUSTER_LISTEN =
+            key("cluster.listen", ConfigurationKey::listenAddress, "127.0.0.1:8441");
     /** Address that other nodes call; {@code auto} for {@link #CLUSTER_LISTEN}. */
-    public static final ConfigurationKey<String> CLUSTER_URL = key(
-            "cluster.url",
-            ValueForm.text(
-                    "auto|https?://[A-Za-z0-9.-]{1,253}:[1-9]\\d{0,4}",
-                    "auto, or a URL with a port, such as http://10.0.0.5:8441 or https://node1.internal:8441"),
-            "auto");
+    public static final ConfigurationKey<String> CLUSTER_URL = key("cluster.url", ConfigurationKey::nodeUrl, "auto");
     /** Authority that has signed the certificates of the nodes, in PEM form; {@code none} for those that Java trusts. */
     public static final ConfigurationKey<Path> CLUSTER_CA = key("cluster.ca", ValueForm.path(), "none");
     /** The text by which the nodes know each other. */
@@ -342,6 +334,34 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
         }
         throw new IllegalArgumentException(
                 "isn't a URL of Redis; allowed is none, or a URL that starts with " + REDIS_SCHEMES);
+    }
+
+    /** IPv6 may come without brackets, because a platform puts an address of either kind before the port. */
+    private static String listenAddress(String text) {
+        int port = Math.max(0, text.lastIndexOf(':'));
+        if (hasIpv6(text)) {
+            return text.startsWith("[") ? text : "[" + text.substring(0, port) + "]" + text.substring(port);
+        }
+        return ValueForm.text(
+                        "[A-Za-z0-9._-]{1,253}:[1-9]\\d{0,4}",
+                        "an address of this machine and a port, such as 10.0.0.5:8441 or [fd00::5]:8441")
+                .read(text);
+    }
+
+    private static String nodeUrl(String text) {
+        String[] parts = text.split("://", 2);
+        if (text.matches("https?://.*") && hasIpv6(parts[1])) {
+            return parts[0] + "://" + listenAddress(parts[1]);
+        }
+        return ValueForm.text(
+                        "auto|https?://[A-Za-z0-9.-]{1,253}:[1-9]\\d{0,4}",
+                        "auto, or a URL with a port, such as http://10.0.0.5:8441 or https://node1.internal:8441")
+                .read(text);
+    }
+
+    private static boolean hasIpv6(String authority) {
+        return authority.matches("[\\[\\]\\p{XDigit}:.]+:[1-9]\\d{0,4}")
+                && NetUtil.isValidIpV6Address(authority.substring(0, authority.lastIndexOf(':')));
     }
 
     /** Checks the address of an object store. */

@@ -30,14 +30,14 @@ public final class HeapReturn {
      */
     @CanIgnoreReturnValue
     public static boolean every(long ms) {
-        HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         try {
+            HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
             if (machine != null && machine.getVMOption("UseG1GC").getValue().equals("true")) {
                 setDefault(machine, FREE_PERCENT_MIN, 20);
                 setDefault(machine, FREE_PERCENT_MAX, 50);
                 return setDefault(machine, INTERVAL, ms);
             }
-        } catch (IllegalArgumentException | UnsupportedOperationException unknown) {
+        } catch (IllegalArgumentException | UnsupportedOperationException | LinkageError unknown) {
             LOG.debug("this JVM isn't told to give heap back: {}", unknown.getMessage());
         }
         return false;

@@ -1,0 +1,52 @@
+package dev.tidemark.packaging;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The flags that {@code bin/tidemark} chooses, seen by a {@code java} that notes its arguments. */
+class LauncherTest {
+    @TempDir
+    Path dir;
+
+    private String flags(int version, Map<String, String> environment, String command) throws Exception {
+        Path home = Files.createTempDirectory(dir, "home");
+        Path bin = Files.createDirectory(home.resolve("bin"));
+        Files.createFile(Files.createDirectory(home.resolve("target")).resolve("tidemark.jar"));
+        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + version + ".0.1\"\n");
+        assertTrue(Files.writeString(bin.resolve("java"), "#!/bin/sh\necho \"$@\" >> \"$HOME/calls\"\n")
+                .toFile()
+                .setExecutable(true));
+        ProcessBuilder builder = new ProcessBuilder(
+                "sh",
+                Files.copy(Path.of("bin", "tidemark"), bin.resolve("tidemark")).toString(),
+                command);
+        builder.environment().keySet().retainAll(Set.of("PATH"));
+        builder.environment().putAll(Map.of("HOME", home.toString(), "JAVA_HOME", home.toString()));
+        builder.environment().putAll(environment);
+        assertEquals(0, builder.start().waitFor());
+        return Files.readString(home.resolve("calls"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS"})
+    void aUsersCollectorReplacesOurs(String variable) throws Exception {
+        assertTrue(flags(17, Map.of(variable, "-Xmx1g"), "--version").contains("+UseSerialGC"));
+        String flags = flags(17, Map.of(variable, "-Xmx1g -XX:+UseZGC"), "--version");
+        assertTrue(flags.contains("-Xshare:dump") && !flags.contains("-XX:+Use"), flags);
+    }
+
+    @Test
+    void theMarkingThresholdHasTheNameThatTheJvmKnows() throws Exception {
+        assertTrue(flags(26, Map.of(), "serve").contains("-XX:InitiatingHeapOccupancyPercent=60"));
+        assertTrue(flags(27, Map.of(), "serve").contains("-XX:G1IHOP=60"));
+    }
+}
