@@ -2,6 +2,16 @@
 groups:
   - name: tidemark
     rules:
+      - alert: TidemarkDown
+        expr: up{job="tidemark"} < 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} can't be scraped"
+          description: "The server is down or unreachable, or refuses the token. Its other alerts are silent meanwhile."
+          runbook: "docs/alerts.md#tidemarkdown"
+
       - alert: TidemarkEventsUnaccountedFor
         expr: tidemark_audit_mismatches > 0
         labels:

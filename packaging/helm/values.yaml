@@ -1,4 +1,5 @@
 # The chart's values, with their defaults. docs/kubernetes.md has examples.
+# The chart ignores `enabled`, so a parent chart can use that as its condition.
 
 # Build the image from packaging/Containerfile, and push it to your registry.
 image:
@@ -52,7 +53,18 @@ storage:
 # A node needs up to 15 s to hand its shards over, and then shutdown_timeout. The first 5 s let the Service forget the pod.
 terminationGracePeriodSeconds: 90
 
+# OpenShift chooses the ids itself: set runAsUser, runAsGroup and fsGroup to null there.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
 serviceType: ClusterIP
+# Clouds need an annotation to keep a LoadBalancer private.
+serviceAnnotations: {}
 serviceAccountName: ""
 podAnnotations: {}
 nodeSelector: {}

@@ -37,13 +37,9 @@ spec:
       labelSelector:
         matchLabels: {{- include "tidemark.selector" . | nindent 10 }}
   {{- end }}
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 10001
-    runAsGroup: 10001
-    fsGroup: 10001
-    fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+  {{- /* An upgrade with --reuse-values lacks the values that its earlier chart didn't have. */}}
+  {{- $usual := dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+  securityContext: {{- .Values.podSecurityContext | default $usual | toYaml | nindent 4 }}
   containers:
     - name: tidemark
       image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
@@ -87,8 +83,9 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 6
+      # A single server that can't append still serves reads, and the deletions that make room.
       readinessProbe:
-        httpGet: {path: /health/settled, port: http, scheme: {{ $scheme }}}
+        httpGet: {path: /health/{{ ternary "settled" "live" $node }}, port: http, scheme: {{ $scheme }}}
         periodSeconds: 2
         timeoutSeconds: 5
         failureThreshold: 3

@@ -5,7 +5,7 @@ metadata: {{- include "tidemark.metadata" . | nindent 2 }}
 spec:
   replicas: 1
   serviceName: {{ include "tidemark.name" . }}
-  # An update then also replaces a pod that isn't ready.
+  # An update then also replaces a pod that isn't ready, except in early releases of Kubernetes 1.35.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "tidemark.selector" . | nindent 6 }}

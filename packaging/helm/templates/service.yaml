@@ -1,6 +1,9 @@
 apiVersion: v1
 kind: Service
 metadata: {{- include "tidemark.metadata" . | nindent 2 }}
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   type: {{ .Values.serviceType }}
   selector: {{- include "tidemark.selector" . | nindent 4 }}

@@ -34,3 +34,13 @@ tests:
           - {labels: '{alertname="TidemarkNodeDrained",instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkClientMemoryShort",instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkClientMemoryShort",instance="slow"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="tidemark",instance="bad"}', values: 0x5}
+      - {series: 'up{job="tidemark",instance="good"}', values: 1 1 1 0 1}
+      - {series: 'up{job="other",instance="other"}', values: 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TidemarkDown",instance="bad"}', value: 1}

@@ -15,6 +15,8 @@ cpu: 2.5
 storage: {size: 1Ti, className: fast}
 terminationGracePeriodSeconds: 120
 serviceType: LoadBalancer
+serviceAnnotations: {example.org/internal: "true"}
+enabled: true
 serviceAccountName: tidemark
 podAnnotations: {prometheus.io/scrape: "true"}
 nodeSelector: {kubernetes.io/arch: amd64}

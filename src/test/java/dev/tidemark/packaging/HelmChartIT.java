@@ -236,4 +236,29 @@ class HelmChartIT {
                         .status());
         assertEquals(Set.of("status"), stranger.get("/health/settled").json().fieldNames());
     }
+
+    @Test
+    void aSingleServerIsReadyWhileItAnswers() throws Exception {
+        JsonObject container = install("StatefulSet").getJsonArray("containers").getJsonObject(0);
+        assertEquals(
+                "/health/live",
+                container
+                        .getJsonObject("readinessProbe")
+                        .getJsonObject("httpGet")
+                        .getString("path"));
+    }
+
+    @Test
+    void thePlatformMayChooseIdsAndAnnotateTheService() throws Exception {
+        JsonObject spec = install(
+                "StatefulSet",
+                "--set",
+                "enabled=true,podSecurityContext.runAsUser=null,podSecurityContext.runAsGroup=null,podSecurityContext.fsGroup=null");
+        assertEquals(
+                Set.of("runAsNonRoot", "fsGroupChangePolicy", "seccompProfile"),
+                spec.getJsonObject("securityContext").fieldNames());
+        assertEquals(helm("template", CHART), helm("template", CHART, "--set", "podSecurityContext=null"));
+        Said service = helm("template", CHART, "-s", "templates/service.yaml", "--set", "serviceAnnotations.a=b");
+        assertTrue(service.text.contains("\n  annotations:\n    a: b\n"), service.text);
+    }
 }
