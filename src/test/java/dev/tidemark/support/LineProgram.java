@@ -11,7 +11,6 @@ import java.util.function.Predicate;
 
 /** A program of others that follows a stream and prints what it gets, line by line. */
 public final class LineProgram implements AutoCloseable {
-    private static final long WAIT_NS = 30_000_000_000L;
 
     private final Process process;
     private final Thread reader;
@@ -74,7 +73,7 @@ public final class LineProgram implements AutoCloseable {
     }
 
     public void await(String what, Predicate<LineProgram> there) throws InterruptedException {
-        long untilNs = System.nanoTime() + WAIT_NS;
+        long untilNs = Waiting.deadlineNs();
         synchronized (lines) {
             while (!there.test(this)) {
                 if (System.nanoTime() > untilNs) {

@@ -1,6 +1,7 @@
 package dev.tidemark.support.client;
 
 import dev.tidemark.http.RawWebSocket;
+import dev.tidemark.support.Waiting;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class FollowConnection implements AutoCloseable {
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
-    private static final int WAIT_SECONDS = 30;
 
     /**
      * What came.
@@ -70,7 +70,7 @@ public abstract class FollowConnection implements AutoCloseable {
             try {
                 int port = URI.create(url).getPort();
                 RawWebSocket socket = new RawWebSocket(port, Api.stream(stream) + "/subscribe?" + query);
-                socket.raw.socket.setSoTimeout(WAIT_SECONDS * 1_000);
+                socket.raw.socket.setSoTimeout(Waiting.DEADLINE_MS);
                 return new Socket(socket.open());
             } catch (IOException e) {
                 return null;
@@ -100,7 +100,7 @@ public abstract class FollowConnection implements AutoCloseable {
                     }
                 }
             } catch (SocketTimeoutException e) {
-                throw new AssertionError("nothing came for " + WAIT_SECONDS + " s", e);
+                throw new AssertionError("nothing came for " + Waiting.DEADLINE_S + " s", e);
             } catch (IOException e) {
                 return null;
             }

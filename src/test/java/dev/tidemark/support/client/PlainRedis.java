@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The simplest Redis client there can be: what Tidemark leaves in Redis must be readable by any. */
 public final class PlainRedis implements AutoCloseable {
-    /** A Redis that was just started answers before it has its data. */
-    private static final long LOADING_SECONDS_MAX = 20;
 
     private final SocketChannel socket;
     private final InputStream in;
@@ -59,10 +57,10 @@ public final class PlainRedis implements AutoCloseable {
 
     /**
      * Sends a command; gives text, number (as text), list of those, or null. An error of Redis throws, except that it is still loading
-     * its data: then the command is sent again, for {@link #LOADING_SECONDS_MAX} s.
+     * its data: then the command is sent again.
      */
     public @Nullable Object call(String... words) {
-        long untilNs = System.nanoTime() + LOADING_SECONDS_MAX * 1_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (true) {
             try {
                 return once(words);

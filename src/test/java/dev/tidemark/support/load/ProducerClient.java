@@ -20,7 +20,6 @@ import java.util.regex.Pattern;
  */
 public final class ProducerClient {
     private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: *(\\d+)\r\n");
-    private static final long GIVE_UP_NS = 60_000_000_000L;
 
     private final String id;
     private final String stream;
@@ -77,7 +76,7 @@ public final class ProducerClient {
             } catch (IOException lost) {
                 drop();
             }
-            if (System.nanoTime() - since > GIVE_UP_NS) {
+            if (System.nanoTime() - since > Waiting.DEADLINE.toNanos()) {
                 throw new AssertionError(id + " seq " + seq + " isn't answered");
             }
             retries++;

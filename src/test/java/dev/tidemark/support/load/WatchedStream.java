@@ -14,7 +14,6 @@ import java.util.function.Supplier;
 
 /** One stream of the crash harness with its writers, subscribers and reader; when its writers rest, it is compared with what they know. */
 public final class WatchedStream implements AutoCloseable {
-    private static final long QUIET_MS_MAX = 60_000;
 
     private final String name;
     private final boolean finalOnArrival;
@@ -61,7 +60,7 @@ public final class WatchedStream implements AutoCloseable {
     }
 
     private JsonObject awaitFinal() throws InterruptedException {
-        long untilNs = System.nanoTime() + QUIET_MS_MAX * 1_000_000;
+        long untilNs = Waiting.deadlineNs();
         while (true) {
             JsonObject seam = server.get().seam(name);
             String tail = Objects.requireNonNullElse(seam.getString("tail"), "");
@@ -116,7 +115,7 @@ public final class WatchedStream implements AutoCloseable {
     public static void followed(
             Ledger ledger, String what, ResumingFollower follower, List<Seen> whole, boolean inOrder)
             throws InterruptedException {
-        long untilNs = System.nanoTime() + QUIET_MS_MAX * 1_000_000;
+        long untilNs = Waiting.deadlineNs();
         while (follower.seen().size() < whole.size() && System.nanoTime() < untilNs) {
             Waiting.ms(20);
         }

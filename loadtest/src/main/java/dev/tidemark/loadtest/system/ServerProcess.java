@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -195,8 +196,21 @@ public final class ServerProcess implements AutoCloseable {
             boolean unused = handle.destroy();
             awaitEnd(handle);
         });
+        reportBlockedThreads();
         if (!keepsDirectory) {
             remove(directory);
+        }
+    }
+
+    /** Vert.x logs a line for each second in which a thread stays blocked. */
+    private void reportBlockedThreads() {
+        try (Stream<String> log = Files.lines(directory.resolve(LOG), StandardCharsets.ISO_8859_1)) {
+            long count = log.filter(line -> line.contains("has been blocked")).count();
+            if (count > 0) {
+                System.err.println(name + " logged a blocked thread " + count + " times");
+            }
+        } catch (IOException e) {
+            System.err.println("the log of " + name + " can't be read: " + e);
         }
     }
 
