@@ -90,7 +90,9 @@ class PiecesFormatIT extends FormatSample {
     void verifyFindsAStreamInBothPlacesOrFailsAndWritesNothing() throws IOException {
         List<String> before = NewerFormatContract.files(work.resolve("data"));
         Command plain = verify("data", "plain").succeeded();
-        assertTrue(plain.text().startsWith("(shared queue): good"), plain::text);
+        // The server of a sample may have written to the queue just before its kill.
+        String verdict = plain.text().replaceFirst("^.*: note: .*was written after the last clean stop.*\n", "");
+        assertTrue(verdict.startsWith("(shared queue): good"), plain::text);
         assertEquals(1, plain.err().lines().count(), plain::err);
         for (String place : List.of("data", "tier")) {
             String both = verify(place, "based").succeeded().text();
