@@ -75,15 +75,13 @@ class InterruptedBackupIT {
 
         @Override
         protected void serve(Socket client, Socket server) throws IOException {
-            try (client;
-                    server) {
-                run(() -> server.getInputStream().transferTo(client.getOutputStream()));
-                byte[] bytes = new byte[8_192];
-                int length;
-                while ((length = client.getInputStream().read(bytes)) > 0
-                        && !new String(bytes, 0, length, UTF_8).contains("/orders")) {
-                    server.getOutputStream().write(bytes, 0, length);
-                }
+
+            run(() -> server.getInputStream().transferTo(client.getOutputStream()));
+            byte[] bytes = new byte[8_192];
+            int length;
+            while ((length = client.getInputStream().read(bytes)) > 0
+                    && !new String(bytes, 0, length, UTF_8).contains("/orders")) {
+                server.getOutputStream().write(bytes, 0, length);
             }
         }
     }

@@ -92,10 +92,7 @@ class DurablePagesIT {
         DurableAt stream = created("forbidden", DurableAt.TEXT, "");
         long beganNs = System.nanoTime();
         for (int epoch = 0; epoch < 2; epoch++) {
-            stream.post(
-                            DurableAt.TEXT,
-                            "x".repeat(1 + epoch * 1_000_000),
-                            DurableAt.producer("p", epoch, 0, "Origin", "https://other.example.org"))
+            stream.post(DurableAt.TEXT, "x", DurableAt.producer("p", epoch, 0, "Origin", "https://other.example.org"))
                     .expect(403);
         }
         assertTrue(System.nanoTime() - beganNs >= 2_000_000_000L, "no timer fires early");

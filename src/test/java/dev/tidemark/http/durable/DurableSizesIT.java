@@ -9,6 +9,7 @@ import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -129,5 +130,21 @@ class DurableSizesIT {
         assertTrue(polled.text().equals(append));
         assertEquals(first, polled.offset());
         assertFalse(polled.isUpToDate());
+    }
+
+    @Test
+    void anAppendThatCantBeCompletedIsWithdrawn() throws Exception {
+        DurableAt stream = created("withdrawn", BYTES);
+        stream.post(BYTES, "x".repeat(16 << 20)).expect(204);
+        HttpRequest follow = HttpRequest.newBuilder(URI.create(stream.url() + "?offset=-1&live=sse"))
+                .build();
+        try (InputStream unread = HttpClient.newHttpClient()
+                .send(follow, HttpResponse.BodyHandlers.ofInputStream())
+                .body()) {
+            stream.send("DELETE", "", "").expect(204);
+            String all = new String(unread.readAllBytes(), UTF_8);
+            assertTrue(all.endsWith("\nevent: withdrawn\n\n"));
+            assertFalse(all.contains("id:"));
+        }
     }
 }
