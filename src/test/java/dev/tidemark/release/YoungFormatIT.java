@@ -44,8 +44,11 @@ class YoungFormatIT extends FormatSample {
 
     @Test
     void aKilledServerGoesOn() throws IOException {
+        // From 0.3.0 on, the same steps begin format 8 in new data.
+        String id = Files.readString(work.resolve("data/id"));
+        assertTrue(id.endsWith("format 6\n") || id.endsWith("format 8\n"), id);
         try (ServerProcess server = startKilled()) {
-            assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 6\n"));
+            assertEquals(id, Files.readString(server.data().resolve("id")));
             assertGoesOn(server.api(), List.of("idle", "woken", "moved", "last"));
             Command.against(server.url(), "verify").succeeded();
             server.assertCleanLog();
