@@ -131,7 +131,18 @@ public final class Catalog {
     /** The same for another member, with the head's generation and choices. */
     public CatalogEntry draftMember(StreamRecord head, Membership member) {
         return found(new StreamRecord(
-                head.id(), head.settings(), head.createdMs(), false, null, 0, null, member, null, lastLoss, 0));
+                head.id(),
+                head.settings(),
+                head.createdMs(),
+                false,
+                null,
+                0,
+                null,
+                member,
+                null,
+                lastLoss,
+                0,
+                List.of()));
     }
 
     private CatalogEntry draft(
@@ -144,7 +155,8 @@ public final class Catalog {
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
         return new CatalogEntry(
-                new StreamRecord(id, chosen, clock.wallMs(), false, adoption, 0, null, membership, null, lastLoss, 0),
+                new StreamRecord(
+                        id, chosen, clock.wallMs(), false, adoption, 0, null, membership, null, lastLoss, 0, List.of()),
                 rules.checked(id, chosen));
     }
 

@@ -27,10 +27,11 @@ import org.jspecify.annotations.Nullable;
  * description  {"generation":"04Kq…","created":1764440000123,"stripes":1,…}
  * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
  *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0,"idle_from":1},"after_loss":1764430000456,
- *              "events_format":7,"revision":3
+ *              "events_format":7,"losses":[{"stripe":0,"from":"…-0","through":"…-4","ordinal":4,"passed_over":true}],
+ *              "revision":3
  * </pre>
  *
- * An attribute that is null or 0 is left out.
+ * An attribute that is null, empty or 0 is left out.
  */
 public final class RecordText {
     private static final int FORMAT = 1;
@@ -127,6 +128,11 @@ public final class RecordText {
         if (record.eventsFormat() != 0) {
             json.put("events_format", record.eventsFormat());
         }
+        if (!record.losses().isEmpty()) {
+            json.put(
+                    "losses",
+                    new JsonArray(record.losses().stream().map(RecordText::json).toList()));
+        }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
 
@@ -153,7 +159,31 @@ public final class RecordText {
                         : new StreamRecord.Life(
                                 life.getLong("from", 0L), life.getLong("key_gone", 0L), life.getLong("idle_from", 0L)),
                 json.getLong("after_loss", 0L),
-                json.getInteger("events_format", 0));
+                json.getInteger("events_format", 0),
+                json.getJsonArray("losses", new JsonArray()).stream()
+                        .map(RecordText::loss)
+                        .toList());
+    }
+
+    private static JsonObject json(StoredLoss loss) {
+        return new JsonObject()
+                .put("stripe", loss.stripe())
+                .put("from", loss.from().entryId())
+                .put("through", loss.through().entryId())
+                .put("ordinal", loss.ordinal())
+                .put("passed_over", loss.isPassedOver());
+    }
+
+    private static StoredLoss loss(Object stored) {
+        if (!(stored instanceof JsonObject json)) {
+            throw new IllegalArgumentException("a loss isn't an object");
+        }
+        return new StoredLoss(
+                json.getInteger("stripe", 0),
+                Position.ofEntryId(json.getString("from", "")),
+                Position.ofEntryId(json.getString("through", "")),
+                json.getLong("ordinal", 0L),
+                json.getBoolean("passed_over", false));
     }
 
     private static JsonObject json(Membership member) {

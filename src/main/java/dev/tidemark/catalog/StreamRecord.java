@@ -9,7 +9,9 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss
  *     took nothing of this stream. Times couldn't prove that, because clocks and ids may be ahead
  * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record tells
+ * @param losses the newest one of each stripe that has had any, in the order of the stripes
  */
 public record StreamRecord(
         StreamId id,
@@ -46,9 +49,11 @@ public record StreamRecord(
         @Nullable Membership membership,
         @Nullable Life life,
         long afterLoss,
-        int eventsFormat) {
+        int eventsFormat,
+        List<StoredLoss> losses) {
     public StreamRecord {
         settings = Map.copyOf(settings);
+        losses = List.copyOf(losses);
     }
 
     /**
@@ -87,7 +92,7 @@ public record StreamRecord(
             long revision,
             @Nullable KeyEnds keyEnds,
             @Nullable Membership membership) {
-        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0, 0);
+        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0, 0, List.of());
     }
 
     /** A record that was never changed. */
@@ -108,7 +113,18 @@ public record StreamRecord(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
         Life next = anew ? lifeAfter(nowMs, 0, keyGoneMs()) : life;
         return new StreamRecord(
-                id, chosen, createdMs, deleted, from, revision + 1, keyEnds, membership, next, afterLoss, eventsFormat);
+                id,
+                chosen,
+                createdMs,
+                deleted,
+                from,
+                revision + 1,
+                keyEnds,
+                membership,
+                next,
+                afterLoss,
+                eventsFormat,
+                losses);
     }
 
     /** The next revision, with another life; this one if it is the same. */
@@ -126,7 +142,8 @@ public record StreamRecord(
                         membership,
                         next,
                         afterLoss,
-                        eventsFormat);
+                        eventsFormat,
+                        losses);
     }
 
     /** The next revision, whose events may have a newer format; this one if they may already. */
@@ -144,7 +161,46 @@ public record StreamRecord(
                         membership,
                         life,
                         afterLoss,
-                        format);
+                        format,
+                        losses);
+    }
+
+    /** The next revision, with another loss of one stripe; this one if it has that loss. */
+    public StreamRecord with(StoredLoss loss) {
+        Stream<StoredLoss> others = losses.stream().filter(other -> other.stripe() != loss.stripe());
+        return losses.contains(loss)
+                ? this
+                : withLosses(
+                        revision + 1,
+                        Stream.concat(others, Stream.of(loss))
+                                .sorted(Comparator.comparingInt(StoredLoss::stripe))
+                                .toList());
+    }
+
+    /** The same revision, as an older server would write it. */
+    public StreamRecord withoutLosses() {
+        return withLosses(revision, List.of());
+    }
+
+    private StreamRecord withLosses(long number, List<StoredLoss> next) {
+        return new StreamRecord(
+                id,
+                settings,
+                createdMs,
+                deleted,
+                adoption,
+                number,
+                keyEnds,
+                membership,
+                life,
+                afterLoss,
+                eventsFormat,
+                next);
+    }
+
+    /** The newest loss of a stripe; null if it has had none. */
+    public @Nullable StoredLoss loss(int stripe) {
+        return losses.stream().filter(loss -> loss.stripe() == stripe).findAny().orElse(null);
     }
 
     /** The time before which {@code expire_after} doesn't begin, Unix milliseconds. */
@@ -185,7 +241,8 @@ public record StreamRecord(
                         membership,
                         life,
                         afterLoss,
-                        eventsFormat);
+                        eventsFormat,
+                        losses);
     }
 
     /** The next revision of a spread stream's head, in another state; this one if it has that state. */
@@ -204,7 +261,8 @@ public record StreamRecord(
                         next,
                         life,
                         afterLoss,
-                        eventsFormat);
+                        eventsFormat,
+                        losses);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
@@ -221,13 +279,25 @@ public record StreamRecord(
                 null,
                 ended,
                 afterLoss,
-                eventsFormat);
+                eventsFormat,
+                losses);
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
     StreamRecord renewed(Generation next, long nowMs, long lastLoss) {
         return new StreamRecord(
-                new StreamId(id.name(), next), settings, nowMs, false, adoption, 0, null, null, null, lastLoss, 0);
+                new StreamId(id.name(), next),
+                settings,
+                nowMs,
+                false,
+                adoption,
+                0,
+                null,
+                null,
+                null,
+                lastLoss,
+                0,
+                List.of());
     }
 
     /** The record that takes this one's place when the stream is deleted. */

@@ -216,7 +216,7 @@ final class SliceCheck {
                 Position id = slice.chunk().position(i);
                 if (slice.chunk().ordinal(i) > ordinals.last()) {
                     Position above = id.previous();
-                    if (start != null && start.through().isAfter(below)) {
+                    if (start != null && start.through().isAfter(below) && ordinals.last() <= start.lastOrdinal()) {
                         above = Position.min(above, start.through());
                     }
                     return missing(stripe, ordinals, lost, below, above);

@@ -1,6 +1,7 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredFormat;
@@ -24,10 +25,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,13 @@ public final class KeeperStream implements LiveStream {
         public volatile Position folded = Position.ZERO;
 
         volatile @Nullable StartLoss lossAtStart;
+
+        /** The loss that the record must have; null if the last opening has found none whose ends could move. */
+        public volatile @Nullable StoredLoss loss;
+
+        /** True if the data directory shows that loss also without the record, which older versions don't read. */
+        public volatile boolean isLossWitnessed;
+
         /** The losses that an adopted stream has in memory, rising. */
         public volatile List<KnownLoss> losses = List.of();
         /** True while appends are taken and the live log can be read. */
@@ -68,6 +78,7 @@ public final class KeeperStream implements LiveStream {
     private volatile boolean createdHere;
 
     private final Function<KeeperStream, Future<Void>> opener;
+    private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore;
     private final Consumer<KeeperStream> onChange;
     private final Consumer<KeeperStream> onStored;
     private final List<Stripe> stripes;
@@ -102,6 +113,7 @@ public final class KeeperStream implements LiveStream {
     /**
      * @param createdHere true if the stream was created by this process
      * @param opener opens the stripes on their keepers
+     * @param lossStore puts a loss into the record; completes on the caller's context
      * @param onChange told of a change of memory or settings, and then not again before {@link #changesTaken}
      * @param onStored told of each call of {@link #stored}
      */
@@ -109,12 +121,14 @@ public final class KeeperStream implements LiveStream {
             CatalogEntry entry,
             boolean createdHere,
             Function<KeeperStream, Future<Void>> opener,
+            BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore,
             Consumer<KeeperStream> onChange,
             Consumer<KeeperStream> onStored) {
         this.entry = entry;
         this.siblings = entry.record().membership() == null ? null : new Siblings();
         this.createdHere = createdHere;
         this.opener = opener;
+        this.lossStore = lossStore;
         this.onChange = onChange;
         this.onStored = onStored;
         this.stripes =
@@ -365,6 +379,39 @@ public final class KeeperStream implements LiveStream {
     @Override
     public boolean hasFollowers() {
         return !followers.isEmpty();
+    }
+
+    // ---- losses in the record ----
+
+    public Future<Void> store(StoredLoss loss) {
+        return lossStore.apply(entry, loss);
+    }
+
+    /** True unless the record lacks the {@link Stripe#loss}. */
+    public boolean isLossStored(int stripe) {
+        StoredLoss loss = stripes.get(stripe).loss;
+        return loss == null || record().losses().contains(loss);
+    }
+
+    /** True if the record has an earlier loss in its place. If an event followed now, the next opening would take the earlier end for the gap's. */
+    public boolean isLossOutdated(int stripe) {
+        return !isLossStored(stripe) && record().loss(stripe) != null;
+    }
+
+    @Override
+    public boolean hasUnstoredLoss() {
+        StartLoss all = lossAtStart();
+        return all != null
+                && hasLossAtEnd()
+                && !(IntStream.range(0, stripes()).allMatch(this::isLossStored)
+                        && record().losses().stream()
+                                .anyMatch(loss -> loss.through().equals(all.through())));
+    }
+
+    @Override
+    public boolean needsRedisForLoss() {
+        return hasUnstoredLoss()
+                || (hasLossAtEnd() && !allStripes(stripe -> stripe.loss == null || stripe.isLossWitnessed));
     }
 
     // ---- times without use ----

@@ -44,10 +44,13 @@ public final class MemberDirectory {
         return streams;
     }
 
-    /** The record of the stream with that name; null if there is none. */
+    /**
+     * The record of the stream with that name; null if there is none. It lacks the losses, because a head compares the texts that its members
+     * send back, and older versions drop that attribute.
+     */
     public @Nullable StreamRecord record(StreamName name) {
         KeeperStream stream = streams.find(name);
-        return stream == null ? null : stream.entry.record();
+        return stream == null ? null : stream.entry.record().withoutLosses();
     }
 
     /** Lets a member's frontier go to an event of another member. */

@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
@@ -37,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -85,6 +87,7 @@ public final class StreamDirectory implements Streams {
     private final List<Consumer<KeeperStream>> storageWatchers = new CopyOnWriteArrayList<>();
     private final Consumer<KeeperStream> onChange = active::add;
     private final Consumer<KeeperStream> onStored = this::stored;
+    private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore;
 
     /**
      * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them archived
@@ -112,6 +115,7 @@ public final class StreamDirectory implements Streams {
         this.clock = clock;
         this.callers = callers;
         changes = new Turns<>(callers);
+        lossStore = (entry, loss) -> catalog.revise(entry, record -> record.with(loss));
         lifetimes = new Lifetimes(this, sources, clock);
     }
 
@@ -128,7 +132,7 @@ public final class StreamDirectory implements Streams {
     }
 
     KeeperStream stream(CatalogEntry entry, boolean isNew) {
-        return new KeeperStream(entry, isNew, keepers::open, onChange, onStored);
+        return new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
     }
 
     /** Tells of each stream that is created, gets other settings, or ends from now on. The calls come on any thread. */

@@ -21,8 +21,8 @@ public final class HandOver {
         /** True if there are events that only this shard may have. */
         boolean hasUrgent();
 
-        /** True if a stream ends with a loss that no event follows. */
-        boolean hasLossAtEnd();
+        /** True if a stream ends with a loss that its record lacks. */
+        boolean hasUnstoredLoss();
 
         /** Makes the events in acceptance windows final, so that they can be folded. */
         void endWindows();
@@ -95,7 +95,7 @@ public final class HandOver {
 
     /** Without this, the next owner goes on at the end of our reservation, as after a kill. */
     private Future<Void> tellNextOwner() {
-        return shard.hasLossAtEnd() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.leaveNote());
+        return shard.hasUnstoredLoss() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.leaveNote());
     }
 
     /** Uploads all events if Redis has lost our claim. Nobody else has them, and the next owner doesn't read this disk. */

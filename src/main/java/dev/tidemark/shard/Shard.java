@@ -445,8 +445,8 @@ public final class Shard {
         }
 
         @Override
-        public boolean hasLossAtEnd() {
-            return streams.view().stream().anyMatch(LiveStream::hasLossAtEnd);
+        public boolean hasUnstoredLoss() {
+            return streams.view().stream().anyMatch(LiveStream::hasUnstoredLoss);
         }
 
         @Override

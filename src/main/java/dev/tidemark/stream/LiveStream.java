@@ -145,12 +145,21 @@ public interface LiveStream {
     }
 
     /**
-     * True if no event follows the loss that the start found. Then the loss isn't archived yet, and the next start has to look for it
-     * again.
+     * True if no event follows the loss that the start found. Then the loss isn't archived yet.
      */
     default boolean hasLossAtEnd() {
         StartLoss loss = lossAtStart();
         return loss != null && snapshot().isOpen() && !snapshot().tail().isAfter(loss.through());
+    }
+
+    /** True if the stream ends with a loss that its record lacks, so that the next start has to look for it again. */
+    default boolean hasUnstoredLoss() {
+        return hasLossAtEnd();
+    }
+
+    /** True if the stream ends with a loss that a start of some version would miss after a clean stop, if Redis is empty then. */
+    default boolean needsRedisForLoss() {
+        return hasLossAtEnd();
     }
 
     /**

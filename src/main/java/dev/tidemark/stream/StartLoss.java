@@ -8,8 +8,8 @@ import dev.tidemark.event.id.Position;
  *
  * @param from position below all lost events
  * @param through position at or above all lost events
- * @param lastOrdinal newest ordinal from before the start
- * @param newest position at or above all events from before the start, lost or not
+ * @param lastOrdinal no lost event has a higher ordinal
+ * @param newest position at or above all events up to that ordinal, lost or not
  * @param archived W at the start. A loss that the archive had up to there is an older one
  */
 public record StartLoss(Position from, Position through, long lastOrdinal, Position newest, Position archived) {

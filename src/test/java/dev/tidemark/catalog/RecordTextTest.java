@@ -63,7 +63,18 @@ class RecordTextTest {
     @Test
     void bothTextsGiveEveryAttributeBack() throws IOException {
         for (int seed = 0; seed < 300; seed++) {
-            StreamRecord record = record(new Random(seed));
+            Random random = new Random(seed);
+            StreamRecord record = record(random);
+            for (int left = random.nextInt(4); left > 0; left--) {
+                StoredLoss loss = new StoredLoss(
+                        random.nextInt(3),
+                        new Position(random.nextInt(9), random.nextInt(9)),
+                        new Position(1 + random.nextLong(1L << 42), random.nextInt(3)).previous(),
+                        random.nextLong(1L << 40),
+                        random.nextBoolean());
+                record = record.with(loss);
+                assertEquals(loss, record.loss(loss.stripe()), "seed " + seed);
+            }
             assertEquals(record, RecordText.parse(RecordText.file(record)), "seed " + seed);
             assertEquals(record, RecordText.described("orders/é", RecordText.description(record)), "seed " + seed);
             assertEquals(record.tombstone(), RecordText.parse(RecordText.file(record.tombstone())), "seed " + seed);

@@ -30,8 +30,8 @@ record SimulatedHandOver(SimulatedServer server) implements HandOver.Ports {
     }
 
     @Override
-    public boolean hasLossAtEnd() {
-        return server.stream.hasLossAtEnd();
+    public boolean hasUnstoredLoss() {
+        return server.stream.hasUnstoredLoss();
     }
 
     @Override

@@ -220,7 +220,7 @@ class PipelineSimulationTest {
             PipelineSimulation simulation = new PipelineSimulation(seed);
             simulation
                     .world()
-                    .handOverWith(ports -> PortMutants.without(HandOver.Ports.class, ports, "hasLossAtEnd", false));
+                    .handOverWith(ports -> PortMutants.without(HandOver.Ports.class, ports, "hasUnstoredLoss", false));
             return simulation;
         });
     }

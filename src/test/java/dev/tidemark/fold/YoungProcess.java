@@ -384,8 +384,10 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
 
     @Override
     public Future<Void> replace(StreamRecord record) {
-        Supplier<Future<Void>> onDisk =
-                () -> change(record.id(), () -> queue.replace(record), () -> disk.records.put(record.id(), record));
+        Supplier<Future<Void>> onDisk = () -> change(
+                record.id(),
+                () -> queue.replace(world.mutant == Mutant.FORGETS_A_LOSS_WHILE_IDLE ? record.withoutLosses() : record),
+                () -> disk.records.put(record.id(), record));
         if (cluster == null) {
             return onDisk.get();
         }

@@ -153,6 +153,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
                 new CatalogEntry(new StreamRecord(id, chosen, created, false), StreamSettings.DEFAULT.with(chosen)),
                 !restarted,
                 live -> keeper.stripe(live, 0).open(),
+                (entry, loss) -> Future.failedFuture("there are no records"),
                 changed -> {},
                 stored -> {});
     }

@@ -29,8 +29,8 @@ final class KeeperHandOver implements HandOver.Ports {
     }
 
     @Override
-    public boolean hasLossAtEnd() {
-        return world.stream().hasLossAtEnd();
+    public boolean hasUnstoredLoss() {
+        return world.stream().hasUnstoredLoss();
     }
 
     @Override

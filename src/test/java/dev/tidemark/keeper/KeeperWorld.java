@@ -177,6 +177,7 @@ public final class KeeperWorld implements SealedChunks {
                 new CatalogEntry(new StreamRecord(STREAM, chosen, checked.wallMs(), false), settings),
                 streamIsNew,
                 this::openStripes,
+                (entry, loss) -> Future.failedFuture("there are no records"),
                 changed -> {},
                 stored -> {});
         keeper.connect().onComplete(decided -> {});

@@ -27,6 +27,7 @@ class StreamVisitsTest {
                             new CatalogEntry(record, StreamSettings.DEFAULT),
                             true,
                             stream -> Future.succeededFuture(),
+                            (entry, loss) -> Future.failedFuture("there are no records"),
                             stream -> {},
                             visits::changed));
         }

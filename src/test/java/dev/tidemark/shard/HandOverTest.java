@@ -18,7 +18,7 @@ class HandOverTest {
             flush   | upload              | false | foldOpenStreams upload
             release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
             release | leaveNote           | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
-            release | hasLossAtEnd        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
+            release | hasUnstoredLoss        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
             release | stopKeepersIfQuiet  | true  | stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
             release | hasUrgent           | true  | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
             release | hasUrgent upload hasUrgent | false | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
@@ -44,7 +44,7 @@ class HandOverTest {
                     String name = method.getName();
                     boolean troubled = troubles.remove(name);
                     return switch (name) {
-                        case "isUndone", "hasUrgent", "hasLossAtEnd" -> troubled;
+                        case "isUndone", "hasUrgent", "hasUnstoredLoss" -> troubled;
                         case "directory" -> "data";
                         case "within" -> arguments[1];
                         case "stopKeepersIfQuiet" -> {

@@ -57,6 +57,7 @@ final class History {
     final StreamId id;
     final NavigableMap<Position, Sent> events = new TreeMap<>();
     final Map<String, GroupHistory> groups = new TreeMap<>();
+    final GapEnds gapEnds;
     private final World world;
     private final Map<Long, Sent> sent;
 
@@ -96,7 +97,8 @@ final class History {
     long writableMs;
 
     /** @param sent all events of this name, by number */
-    History(World world, StreamKind kind, StreamId id, Map<Long, Sent> sent) {
+    History(World world, StreamKind kind, StreamId id, Map<Long, Sent> sent, GapEnds gapEnds) {
+        this.gapEnds = gapEnds;
         this.world = world;
         this.kind = kind;
         this.id = id;

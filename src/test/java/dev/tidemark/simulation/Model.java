@@ -70,7 +70,7 @@ final class Model {
     /** Notes the incarnation that a creation has made. */
     History created(StreamKind kind, StreamId id) {
         world.check(creations.containsKey(kind) || hasLostData(), "nobody has created %s", id);
-        History fresh = new History(world, kind, id, sent(kind));
+        History fresh = new History(world, kind, id, sent(kind), new GapEnds(world, id, this::losses));
         fresh.mayHaveGap = !Long.valueOf(losses()).equals(creations.remove(kind));
         fresh.changedMs = world.time.elapsedMs();
         histories.put(id.generation(), fresh);

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
@@ -57,6 +58,7 @@ record Readers(World world, Site site) {
         String what = "read " + stream.id + " after " + after + " " + view + (descending ? " descending" : "")
                 + (filters ? " filtered" : "");
         Pages got = new Pages();
+        long losses = stream.gapEnds.losses.getAsLong();
         return site.send(
                         what,
                         backend -> (filters
@@ -91,6 +93,9 @@ record Readers(World world, Site site) {
                         if (isFinal && fromStart && !filters) {
                             stream.settled = Position.max(stream.settled, last);
                         }
+                        if (fromStart && !descending && hasFixedGaps(stream)) {
+                            stream.gapEnds.see(got.gaps, losses);
+                        }
                         world.count(filters ? "filtered reads" : "reads");
                     }
                     return got.complete;
@@ -99,6 +104,15 @@ record Readers(World world, Site site) {
                         !(failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD),
                         "%s doesn't know its own id",
                         what));
+    }
+
+    /** False if retention or refused appends may change the gaps, or if a fault has kept a loss from being stored. */
+    private boolean hasFixedGaps(History stream) {
+        return stream.kind.arrivesInOrder()
+                && stream.kind != StreamKind.AGING
+                && site.isServed()
+                && site.owner.shard().streams().find(stream.kind.stream) instanceof KeeperStream kept
+                && kept.isLossStored(0);
     }
 
     private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {

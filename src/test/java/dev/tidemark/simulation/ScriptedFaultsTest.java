@@ -61,7 +61,11 @@ class ScriptedFaultsTest {
                     return site.owner.await("the read", whole) && whole.result();
                 };
                 site.kill(true);
-                script.run(site, () -> assertTrue(read.getAsBoolean()));
+                script.run(site, () -> {
+                    assertTrue(read.getAsBoolean());
+                    // Scripts read before a further loss, which may widen the gap.
+                    model.lose(false);
+                });
                 return read.getAsBoolean();
             } finally {
                 site.close();

@@ -111,24 +111,19 @@ final class ShardScene {
         assertEquals(0, audit.result().mismatches(), audit::toString);
     }
 
-    /** The ranges that a read of a whole stream names as missing. Parts that touch each other count as one. */
+    /** The ranges that a read of a whole stream names as missing. */
     List<Gap> gaps(StreamKind kind) {
         List<Gap> gaps = new ArrayList<>();
         ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.LIVE, true);
         await(site.send(
                 "a read", backend -> backend.reads().scan(kind.stream, all).compose(scan -> pull(scan, gaps))));
-        return gaps;
+        return GapEnds.ranges(gaps);
     }
 
     private static Future<Void> pull(Reads.Scan scan, List<Gap> gaps) {
         return scan.next(1_000, 1 << 20).compose(page -> {
             assertTrue(page.complete());
-            for (Gap gap : page.gaps()) {
-                Gap range = new Gap(gap.from(), gap.to(), gap.reason());
-                boolean touches = !gaps.isEmpty()
-                        && !gap.from().isAfter(gaps.get(gaps.size() - 1).to());
-                gaps.add(touches ? gaps.remove(gaps.size() - 1).and(range) : range);
-            }
+            gaps.addAll(page.gaps());
             return page.end() ? Future.succeededFuture() : pull(scan, gaps);
         });
     }

@@ -39,6 +39,7 @@ class ShardSimulationTest {
                 "followed events",
                 "drained groups",
                 "deliveries by key",
+                "gaps that were read again",
                 "gaps: LOST"));
         for (long seed : seeds) {
             Seeds.Result result = Seeds.run(seed);

@@ -85,7 +85,8 @@ record Head(
                 null,
                 life == null ? null : new StreamRecord.Life(0, life.keyGoneMs(), life.idleFromMs()),
                 record.afterLoss(),
-                record.eventsFormat());
+                record.eventsFormat(),
+                record.losses());
         return new Head(
                 kind,
                 name,
@@ -135,7 +136,8 @@ record Head(
                 null,
                 life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs(), life.idleFromMs()),
                 parsed.afterLoss(),
-                parsed.eventsFormat());
+                parsed.eventsFormat(),
+                parsed.losses());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

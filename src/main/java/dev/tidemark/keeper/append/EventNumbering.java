@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
@@ -78,26 +79,33 @@ public final class EventNumbering {
         sequence = opened.sequence;
         packed = opened.packed;
         packedStored = packed;
-        if (!opened.lost.equals(Position.ZERO)) {
+        StoredLoss loss = opened.loss;
+        if (loss != null && loss.isPassedOver()) {
             // The loss takes an ordinal that no event will have.
-            context.published.passedOver = nextOrdinal;
-            nextOrdinal++;
+            context.published.passedOver = loss.ordinal();
+            nextOrdinal = Math.max(nextOrdinal, loss.ordinal() + 1);
         }
+        // The first fold that passes such a loss archives it, so that W never passes a loss that only the record has.
+        boolean isAllOfIt = loss != null && loss.through().equals(opened.missingThrough);
         if (!opened.missingThrough.equals(Position.ZERO)) {
             stream.lostAtStart(
                     context.stripe.index(),
                     new StartLoss(
                             opened.missingAfter,
                             opened.missingThrough,
-                            nextOrdinal - 1,
-                            opened.lastPossible,
+                            loss != null && isAllOfIt ? loss.ordinal() : nextOrdinal - 1,
+                            isAllOfIt ? opened.missingThrough : opened.lastPossible,
                             opened.archived.watermark()));
         }
     }
 
     /** True if the append's ids stay below the reservation, or if none are left; otherwise the reservation is being raised. */
     public boolean isReserved(PendingAppend append) {
-        return reservation.covers(mint.endMs(context.nowMs(), append.events.size()));
+        return mayMint(mint.endMs(context.nowMs(), append.events.size()));
+    }
+
+    private boolean mayMint(long endMs) {
+        return reservation.covers(endMs) && !stream.isLossOutdated(context.stripe.index());
     }
 
     /** Gives ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't reserved yet. */
@@ -108,7 +116,7 @@ public final class EventNumbering {
         // Reading the clock again could give ids that aren't reserved.
         long nowMs = context.nowMs();
         long endMs = mint.endMs(nowMs, append.events.size());
-        if (!reservation.covers(endMs)) {
+        if (!mayMint(endMs)) {
             return false;
         }
         Problem refusal = refusal(append, endMs);

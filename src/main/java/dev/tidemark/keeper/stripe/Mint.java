@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.stripe;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 
@@ -51,6 +52,25 @@ public final class Mint {
     /** True for a position that {@link #fence} made, in any stripe. */
     public static boolean isFence(Position position) {
         return position.seq() <= EventId.LOW_MASK && (position.seq() & FENCE) == FENCE;
+    }
+
+    /**
+     * A fence for a stripe that ends with a loss. Its sequence names the loss's end. An opening that doesn't find this loss in the record
+     * takes the fence for an entry that is gone, and so do older versions.
+     */
+    Position fenceAfterLoss(long atLeastMs, Position through) {
+        last = new Position(fence(Math.max(atLeastMs, last.ms() + 1)).ms(), sequenceAfterLoss(through));
+        return last;
+    }
+
+    /** True if a key's position tells of no other loss than this one. */
+    public static boolean isFenceOf(StoredLoss loss, Position position) {
+        return !position.isAfter(loss.through()) || position.seq() == sequenceAfterLoss(loss.through());
+    }
+
+    /** One of the highest node, which no stripe has. */
+    private static long sequenceAfterLoss(Position through) {
+        return EventId.LOW_MASK - 2 - Math.floorMod(through.ms() + through.seq(), FENCE - 2);
     }
 
     private Position at() {

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -96,7 +97,7 @@ public final class Reconnect {
                     lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
                     // An ordinary id tells the next start that something is missing below it, until an event follows.
                     boolean tells = (hasLess || lossPending) && !isArchived;
-                    Position fence = tells ? context.mint.next(0) : context.mint.fence(0);
+                    Position fence = tells ? fenceThatTells() : context.mint.fence(0);
                     evidence = tells ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
@@ -109,6 +110,14 @@ public final class Reconnect {
                     context.loop.counters.stuck.resumed(context.stripe);
                     return found;
                 });
+    }
+
+    /** While no event follows a loss, all that Redis can lack lies below the end of that loss. */
+    private Position fenceThatTells() {
+        StoredLoss loss = context.published.loss;
+        return loss != null && memory.hasPassedOverLast()
+                ? context.mint.fenceAfterLoss(0, loss.through())
+                : context.mint.next(0);
     }
 
     private boolean hasLess(LiveLogState there, Position lastEntry) {

@@ -72,6 +72,7 @@ public final class StripeKeeper extends StripeOwner {
     private final EventNumbering numbering;
     private final Reconnect reconnect;
     private final ForeignEntryCheck foreignEntries;
+    private final LossRecord lossRecord;
     /** The failure of the keeper before this one, if there was one. */
     private Breakdown lastBreakdown;
 
@@ -90,6 +91,7 @@ public final class StripeKeeper extends StripeOwner {
         this.lastBreakdown = lastBreakdown;
         this.keeper = keeper;
         this.numbering = new EventNumbering(context, memory);
+        this.lossRecord = new LossRecord(context);
         this.reconnect = new Reconnect(context, memory);
         this.foreignEntries = new ForeignEntryCheck(context, memory, numbering.voided);
     }
@@ -299,16 +301,26 @@ public final class StripeKeeper extends StripeOwner {
             become(State.OPENING);
             Future<StripeOpening> found = StripeOpening.open(context, lastBreakdown);
             lastTransition = found.mapEmpty();
-            found.onComplete(opened -> guard(NONE, () -> {
-                if (state == State.OPENING && opened.succeeded()) {
-                    opened(opened.result());
-                } else if (state == State.OPENING) {
-                    openFailed(opened.cause());
-                }
-            }));
+            found.compose(this::storeLoss)
+                    .onComplete(opened -> guard(NONE, () -> {
+                        if (state == State.OPENING && opened.succeeded()) {
+                            opened(opened.result());
+                        } else if (state == State.OPENING) {
+                            openFailed(opened.cause());
+                        }
+                    }));
             keeper.watch(this);
         }
         return outcome;
+    }
+
+    private Future<StripeOpening> storeLoss(StripeOpening found) {
+        if (state != State.OPENING) {
+            return Future.succeededFuture(found);
+        }
+        Future<Void> stored = lossRecord.keep(found);
+        keeper.watch(this);
+        return stored.map(found);
     }
 
     private void opened(StripeOpening found) {
@@ -323,6 +335,9 @@ public final class StripeKeeper extends StripeOwner {
         become(State.OPEN);
         memory.openWindow();
         memory.publish();
+        if (found.isCutOff()) {
+            part();
+        }
         opening.complete();
         keeper.watch(this);
         sendWaiting();
@@ -446,6 +461,9 @@ public final class StripeKeeper extends StripeOwner {
             if (state == State.COLD && lastBreakdown.happened()) {
                 open();
             }
+            if (state != State.CLOSED) {
+                lossRecord.tick();
+            }
             memory.tick();
             queue.expire(state == State.OPENING ? loop.limits.openMs() : loop.limits.resumeMs(), reconnect.obstacle());
             tryResume();
@@ -463,7 +481,7 @@ public final class StripeKeeper extends StripeOwner {
         if (waits) {
             return Keeper.TICK_MS;
         }
-        return isQuiet() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
+        return isQuiet() && !lossRecord.isDue() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
     /** Thousands of streams may wait for nothing but the seal of their chunk. */
@@ -487,7 +505,10 @@ public final class StripeKeeper extends StripeOwner {
 
     @Override
     public boolean mayRest(@Nullable Position folded, Position lostThrough) {
-        if (!queue.isEmpty() || stream.hasFollowers() || (partedNs != 0 && context.sinceMs(partedNs) < STRAY_MS)) {
+        if (!queue.isEmpty()
+                || stream.hasFollowers()
+                || lossRecord.isDue()
+                || (partedNs != 0 && context.sinceMs(partedNs) < STRAY_MS)) {
             return false;
         }
         if (folded == null) {

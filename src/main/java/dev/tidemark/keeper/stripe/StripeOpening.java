@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.WriterOrder;
@@ -14,6 +15,7 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.LastAcknowledged;
+import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.StripeAppender.Witness;
@@ -49,6 +51,15 @@ public final class StripeOpening {
     private final Breakdown before;
 
     private final LastAcknowledged.Stripe acknowledged;
+    /** The loss in the record, as long as nothing shows that it is archived, or that its events are back. */
+    private @Nullable StoredLoss stored;
+
+    /** True if events follow the ordinal that the stored loss has left free. */
+    private boolean isFollowed;
+
+    /** The highest other ordinal that is missing before an event; 0 if there is none. */
+    private long lastHole;
+
     private long newestBytes;
     private @Nullable Event last;
 
@@ -72,11 +83,17 @@ public final class StripeOpening {
     /** Position of the key before the opening. */
     Position keyPosition = Position.ZERO;
     /** Last position of events that may be lost after all others; {@link Position#ZERO} if nothing suggests a loss. */
-    public Position lost = Position.ZERO;
+    private Position lost = Position.ZERO;
     /** Last position of missing events, at the end or before it; {@link Position#ZERO} if none are missing. */
     public Position missingThrough = Position.ZERO;
     /** Position below all missing events. */
     public Position missingAfter = Position.ZERO;
+
+    /** The missing events as the record must have them; null if there are none, or if events mark both ends. */
+    public @Nullable StoredLoss loss;
+
+    /** See {@link dev.tidemark.keeper.KeeperStream.Stripe#isLossWitnessed}. */
+    boolean isWitnessed;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
     @Nullable
@@ -100,6 +117,23 @@ public final class StripeOpening {
         this.mint = new Mint(context.stream.node(context.stripe.index()));
         mint.startAfter(Position.max(archived.watermark(), before.lastId()));
         mint.startAfter(acknowledged.entry());
+        StoredLoss recorded = recorded();
+        boolean isOpen = recorded != null
+                && recorded.through().isAfter(archived.watermark())
+                && (recorded.ordinal() > archived.lastOrdinal()
+                        || archived.open().stream()
+                                .anyMatch(open ->
+                                        open.first() <= recorded.ordinal() && recorded.ordinal() <= open.last()));
+        stored = isOpen ? recorded : null;
+    }
+
+    private @Nullable StoredLoss recorded() {
+        return context.stream.record().loss(context.stripe.index());
+    }
+
+    /** True if the connection has broken since the fence. */
+    boolean isCutOff() {
+        return !appender.equals(context.loop.appender());
     }
 
     static Future<StripeOpening> open(StripeContext context, Breakdown before) {
@@ -120,7 +154,8 @@ public final class StripeOpening {
                     return opening.findArchivedFinish()
                             .compose(looked -> context.stream.restoreKeys(archived.watermark()))
                             .compose(restored -> opening.fence())
-                            .compose(fenced -> opening.load())
+                            .compose(fenced -> opening.findEventsAroundStored())
+                            .compose(found -> opening.load())
                             .map(opening);
                 });
     }
@@ -185,8 +220,8 @@ public final class StripeOpening {
     }
 
     /**
-     * Puts the key's position at the end of the loss if that shuts out all earlier writers, and otherwise above. The next opening takes that
-     * position for the loss's end. A gap that grew each time would be news to readers who have passed it.
+     * Puts the key's position at the end of the loss if that shuts out all earlier writers, and otherwise above. An opening without the
+     * stored loss takes that position for the loss's end.
      */
     private Future<Void> fenceAtLoss(LiveLogState there) {
         mint.startAfter(lost);
@@ -195,12 +230,15 @@ public final class StripeOpening {
                 && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
                 && !end.isBefore(there.lastGenerated())
                 && end.isAfter(Position.max(archived.watermark(), there.last()));
-        return appender.fence(context.stripe, isEnough ? end : mint.next(reservation.mintFromMs()));
+        Gap untold = archived.untold();
+        Position through = untold == null ? lost : Position.max(lost, untold.to());
+        return appender.fence(context.stripe, isEnough ? end : mint.fenceAfterLoss(reservation.mintFromMs(), through));
     }
 
     /** The ordinal of the newest entry in Redis; 0 if there is none, if that isn't ours, or if nothing depends on it. */
     private Future<Long> newestOrdinal(LiveLogState there) {
-        boolean matters = context.stream.stripes() > 1
+        boolean matters = stored != null
+                || context.stream.stripes() > 1
                 || archived.lastOrdinal() > archived.endOrdinal()
                 || acknowledged.ordinal() > archived.lastOrdinal();
         return !matters || there.last().equals(Position.ZERO)
@@ -231,10 +269,15 @@ public final class StripeOpening {
             // The shared queue notes a loss at the end without an ordinal.
             through = Position.max(through, archived.once());
         }
-        through = Position.max(through, EventId.lastBefore(reservation.lostBelowMs(context.stream.record())));
-        Membership member = context.stream.membership();
-        through = Position.max(through, EventId.lastBefore(member == null ? 0 : member.lostBelowMs()));
-        if (!Mint.isFence(there.lastGenerated())) {
+        through = Position.max(through, suspected());
+        if (stored != null && stored.isPassedOver() && stored.ordinal() > newestOrdinal) {
+            through = Position.max(through, stored.through());
+        }
+        StoredLoss recorded = recorded();
+        boolean isNamed = recorded != null
+                && there.lastGenerated().isAfter(recorded.through())
+                && Mint.isFenceOf(recorded, there.lastGenerated());
+        if (!Mint.isFence(there.lastGenerated()) && !isNamed) {
             // An entry was there and is gone. It wasn't trimmed, since trimmed entries are at or below W.
             through = Position.max(through, there.lastGenerated());
         }
@@ -243,11 +286,19 @@ public final class StripeOpening {
             return Position.ZERO;
         }
         Position known = Position.max(archived.watermark(), there.last());
+        isWitnessed = lacksAcknowledged || suspected().isAfter(known);
         if (through.isAfter(known)) {
             return through;
         }
         // All stripes share W, so events of another stripe may have moved W past the entry that this stripe lacks.
         return lacksAcknowledged ? known.next() : Position.ZERO;
+    }
+
+    /** The end of the losses that may have hit all streams of the shard, or the whole member. */
+    private Position suspected() {
+        Membership member = context.stream.membership();
+        return EventId.lastBefore(
+                Math.max(reservation.lostBelowMs(context.stream.record()), member == null ? 0 : member.lostBelowMs()));
     }
 
     /**
@@ -267,6 +318,39 @@ public final class StripeOpening {
     }
 
     // ---- load ----
+
+    /** Checks the stored loss against the entries around its end, which may be older than those that are loaded. */
+    private Future<Void> findEventsAroundStored() {
+        StoredLoss gap = stored;
+        if (gap == null || !gap.isPassedOver() || !lost.equals(Position.ZERO)) {
+            return Future.succeededFuture();
+        }
+        Future<LiveLogPage> below =
+                appender.rangeReverse(context.stripe, gap.through().next(), Position.ZERO, 1);
+        Future<LiveLogPage> above = appender.range(context.stripe, gap.through(), Position.MAX, 1);
+        return Future.all(below, above).map(both -> {
+            isFollowed = below.result().events().stream().allMatch(event -> event.ordinal() < gap.ordinal())
+                    && above.result().events().stream().limit(1).anyMatch(event -> follows(gap, event));
+            stored = isFollowed ? gap : null;
+            return null;
+        });
+    }
+
+    /** False if more is missing before the event. An older version may have found a further loss there, and stored nothing. */
+    private boolean follows(StoredLoss gap, Event next) {
+        return next.ordinal() > gap.ordinal()
+                && !hasHole(OrdinalSet.of(next.voided()), gap.ordinal(), next.ordinal())
+                && !(suspected().isAfter(gap.through()) && suspected().isBefore(next.entry()));
+    }
+
+    /** The ordinal that the stored loss has left free, if events follow it. */
+    private OrdinalSet passedOver() {
+        OrdinalSet free = new OrdinalSet();
+        if (stored != null && isFollowed) {
+            free.add(stored.ordinal());
+        }
+        return free;
+    }
 
     private Future<Void> load() {
         if (context.stream.settings().acceptanceWindowMs() > 0) {
@@ -341,7 +425,7 @@ public final class StripeOpening {
 
     /** Finds the holes that others have made between the floor and the loaded events. */
     private void findHoles(Position after) {
-        OrdinalSet refused = new OrdinalSet();
+        OrdinalSet refused = passedOver();
         newest.forEach(event -> refused.addAll(event.voided()));
         missingAfter = newest.isEmpty() ? after : newest.getLast().id();
         Position previous = after;
@@ -350,10 +434,15 @@ public final class StripeOpening {
             if (hasHole(refused, ordinal, event.ordinal())) {
                 missingAfter = Position.min(missingAfter, previous);
                 missingThrough = event.id().previous();
+                noteHoles(refused, new OrdinalRange(ordinal + 1, event.ordinal() - 1));
             }
             previous = event.id();
             ordinal = event.ordinal();
         }
+    }
+
+    private void noteHoles(OrdinalSet known, OrdinalRange among) {
+        known.missing(among).forEach(hole -> lastHole = Math.max(lastHole, hole.last()));
     }
 
     /** True if an ordinal between two others isn't known. */
@@ -375,7 +464,7 @@ public final class StripeOpening {
     private void takeUnfolded() {
         windowed = true;
         last = newest.peekLast();
-        OrdinalSet known = new OrdinalSet();
+        OrdinalSet known = passedOver();
         for (Event event : newest) {
             known.add(event.ordinal());
             known.addAll(event.voided());
@@ -386,6 +475,10 @@ public final class StripeOpening {
             missingThrough = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
         } else if (last != null && hasHole(known, archived.lastOrdinal(), lastOrdinal)) {
             missingThrough = Position.max(archived.watermark(), EventId.lastBelow(last.entry()));
+        }
+        archived.open().forEach(open -> noteHoles(known, open));
+        if (lastOrdinal > archived.lastOrdinal()) {
+            noteHoles(known, new OrdinalRange(archived.lastOrdinal() + 1, lastOrdinal));
         }
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
         noteMissing();
@@ -403,6 +496,7 @@ public final class StripeOpening {
                     missingAfter,
                     missingThrough);
         }
+        takeStoredEnds();
         missingThrough = Position.max(missingThrough, lost);
         Gap untold = archived.untold();
         if (untold != null) {
@@ -410,5 +504,29 @@ public final class StripeOpening {
             missingAfter = Position.min(missingAfter, untold.from());
         }
         lastPossible = Position.max(mint.last(), missingThrough);
+        int stripe = context.stripe.index();
+        if (!lost.equals(Position.ZERO)) {
+            loss = new StoredLoss(stripe, missingAfter, missingThrough, lastOrdinal + 1, true);
+        } else if (stored != null && isFollowed && (!windowed || lastHole < stored.ordinal())) {
+            loss = stored;
+        } else if (windowed && lastHole > 0) {
+            loss = new StoredLoss(stripe, missingAfter, missingThrough, lastHole, false);
+        }
+    }
+
+    /** Puts the ends of the stored loss in the place of those that were found now. Only a further loss widens the gap. */
+    private void takeStoredEnds() {
+        StoredLoss gap = stored;
+        if (gap == null) {
+            return;
+        }
+        boolean isAtEnd = !lost.equals(Position.ZERO) && gap.ordinal() > lastOrdinal;
+        if (isAtEnd || isFollowed || (!gap.isPassedOver() && gap.ordinal() == lastHole)) {
+            boolean isAlone = lastHole == 0
+                    && archived.endOrdinal() == archived.lastOrdinal()
+                    && (isFollowed || gap.ordinal() == lastOrdinal + 1);
+            missingAfter = isAlone ? gap.from() : Position.min(missingAfter, gap.from());
+            missingThrough = lastHole <= gap.ordinal() ? gap.through() : Position.max(missingThrough, gap.through());
+        }
     }
 }

@@ -5,6 +5,7 @@ import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
@@ -17,6 +18,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.StreamEnd;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.stripe.Mint;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.livelog.LiveLogPage;
@@ -73,10 +75,15 @@ public final class Interim implements ArchivedState, RecordStore {
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
 
+        // The owner that has stored a loss had the tier, or knew the loss from one that had.
+        boolean isCopied = found == null || !found.copied().isBefore(archived.watermark());
+        StoredLoss known =
+                isCopied && stream instanceof KeeperStream kept ? kept.record().loss(stripe) : null;
         // Without the key, nothing tells which ordinals the tier has above the end. Only idle streams have no key.
         boolean needsKey = !table.has(stream.id());
-        Future<Boolean> hidesLoss =
-                reader.state(stream.stripe(stripe)).map(key -> (needsKey && !key.exists()) || hidesLoss(found, key));
+        Future<Boolean> hidesLoss = reader.state(stream.stripe(stripe))
+                .map(key -> (needsKey && !key.exists())
+                        || (hidesLoss(found, key) && (known == null || !Mint.isFenceOf(known, key.lastGenerated()))));
         Future<LiveLogPage> range = reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1);
         return Future.all(hidesLoss, range)
                 .map(both -> range.result())

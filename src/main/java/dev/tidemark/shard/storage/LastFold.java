@@ -85,9 +85,9 @@ public final class LastFold {
                                         <= count.of(stripe).total());
     }
 
-    /** True if folded streams leave nothing open. A loss that no event follows isn't archived, so the next start must look for it again. */
+    /** True if folded streams leave nothing open. A loss that no event follows isn't archived. */
     public static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
-        return folded.stream().noneMatch(LiveStream::hasLossAtEnd);
+        return folded.stream().noneMatch(LiveStream::needsRedisForLoss);
     }
 
     private Future<?> foldOpen() {

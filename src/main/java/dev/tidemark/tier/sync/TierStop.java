@@ -145,7 +145,7 @@ public final class TierStop {
         /** Every stream must be open: a closed one may have had events of an earlier owner in Redis. */
         Optional<StopMark> afterRescue(String reservation) {
             boolean allKnown = shard.streams().stream()
-                    .allMatch(stream -> stream.snapshot().isOpen() && !stream.hasLossAtEnd());
+                    .allMatch(stream -> stream.snapshot().isOpen() && !stream.needsRedisForLoss());
             return allKnown ? ifCopied(reservation) : Optional.empty();
         }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Seeds;
 import dev.tidemark.event.id.Generation;
@@ -88,7 +89,10 @@ class HeadTest {
                 null,
                 random.nextBoolean() ? null : new StreamRecord.Life(number(random), number(random), number(random)),
                 number(random),
-                0);
+                0,
+                adopted
+                        ? List.of()
+                        : List.of(new StoredLoss(0, Position.ZERO, new Position(random.nextInt(9), 1), 1, true)));
     }
 
     @Test

@@ -1,0 +1,83 @@
+package dev.tidemark.keeper.stripe;
+
+import dev.tidemark.catalog.StoredLoss;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts the loss that an opening has found into the stream's record. The stripe opens after that, or after a short time, because a full disk
+ * must not stop reads. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ */
+final class LossRecord {
+    private static final Logger LOG = LoggerFactory.getLogger(LossRecord.class);
+
+    /** Longest wait for the first write, and the pause between two attempts. */
+    private static final long WAIT_MS = 1_000;
+
+    private final StripeContext context;
+
+    /** Null unless an opening waits. */
+    private @Nullable Promise<Void> awaited;
+
+    private boolean isWriting;
+    private long triedNs;
+
+    LossRecord(StripeContext context) {
+        this.context = context;
+    }
+
+    /** Completes when the stripe may open. Never fails. */
+    Future<Void> keep(StripeOpening opening) {
+        context.published.loss = opening.loss;
+        context.published.isLossWitnessed = opening.isWitnessed;
+        if (!isDue()) {
+            return Future.succeededFuture();
+        }
+        Promise<Void> written = Promise.promise();
+        awaited = written;
+        write();
+        return written.future();
+    }
+
+    /** True while the record lacks the loss. */
+    boolean isDue() {
+        return !context.stream.isLossStored(context.stripe.index());
+    }
+
+    void tick() {
+        if (isDue() && context.sinceMs(triedNs) >= WAIT_MS) {
+            endWait();
+            write();
+        }
+    }
+
+    private void write() {
+        StoredLoss loss = context.published.loss;
+        if (isWriting || loss == null) {
+            return;
+        }
+        isWriting = true;
+        triedNs = context.clock.monotonicNs();
+        context.stream.store(loss).onComplete(written -> {
+            isWriting = false;
+            if (written.failed() && awaited != null) {
+                LOG.warn(
+                        "stripe {}: its gap is stored later: {}",
+                        context.stripe,
+                        written.cause().getMessage());
+            }
+            endWait();
+        });
+    }
+
+    private void endWait() {
+        Promise<Void> waiting = awaited;
+        awaited = null;
+        if (waiting != null) {
+            waiting.complete();
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.simulation.machine.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/** The promise that a stream's gaps keep their ends, and that none is added, until a fault takes more data. */
+final class GapEnds {
+    private final World world;
+    private final StreamId stream;
+
+    /** See {@link Model#losses}. */
+    final LongSupplier losses;
+
+    private List<Gap> known = List.of();
+    private long lossesThen = -1;
+
+    GapEnds(World world, StreamId stream, LongSupplier losses) {
+        this.world = world;
+        this.stream = stream;
+        this.losses = losses;
+    }
+
+    /** The ranges of rising gaps. Parts that touch each other count as one, because pages cut them. */
+    static List<Gap> ranges(List<Gap> gaps) {
+        List<Gap> ranges = new ArrayList<>();
+        for (Gap gap : gaps) {
+            Gap range = new Gap(gap.from(), gap.to(), gap.reason());
+            boolean touches = !ranges.isEmpty()
+                    && !gap.from().isAfter(ranges.get(ranges.size() - 1).to());
+            ranges.add(touches ? ranges.remove(ranges.size() - 1).and(range) : range);
+        }
+        return ranges;
+    }
+
+    /**
+     * Checks the gaps of a read of the whole stream.
+     *
+     * @param lossesBefore the number of losses when the read began
+     */
+    void see(List<Gap> gaps, long lossesBefore) {
+        if (lossesBefore != losses.getAsLong()) {
+            return;
+        }
+        List<Gap> now = ranges(gaps);
+        if (lossesThen == lossesBefore && !known.isEmpty()) {
+            world.check(known.equals(now), "the gaps of %s have moved from %s to %s", stream, known, now);
+            world.count("gaps that were read again");
+        }
+        known = now;
+        lossesThen = lossesBefore;
+    }
+}

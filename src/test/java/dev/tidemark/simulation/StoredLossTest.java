@@ -1,0 +1,189 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.StripeId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A gap keeps both ends, whatever owners follow. */
+class StoredLossTest {
+    @TempDir
+    Path work;
+
+    private static Map<StreamKind, List<Gap>> gaps(ShardScene scene) {
+        Map<StreamKind, List<Gap>> gaps = new TreeMap<>();
+        scene.model.all().forEach(stream -> gaps.put(stream.kind, scene.gaps(stream.kind)));
+        return gaps;
+    }
+
+    private static void assertUnmoved(Map<StreamKind, List<Gap>> first, ShardScene scene, String when) {
+        first.forEach((kind, gaps) -> assertEquals(gaps, scene.gaps(kind), kind + " " + when));
+    }
+
+    /** Starts the next owner with the archives alone, as after a restore. */
+    private static void loseRedisWithTheOwner(ShardScene scene) throws IOException {
+        scene.site.kill(false);
+        scene.emptyRedis();
+        scene.site.start();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "CLUSTER,none,true",
+        "CLUSTER,1KiB,true",
+        "CLUSTER,auto,false",
+        "SERVER,none,true",
+        "SERVER,1KiB,false",
+        "SERVER_WITH_TIER,auto,true"
+    })
+    void tenDrainsAndKillsMoveNoEndAndAddNoGap(Plan.Kind kind, String youngBytes, boolean losesAll) throws Exception {
+        ShardScene.play(kind, youngBytes, work, scene -> {
+            History quiet = scene.create(StreamKind.QUIET);
+            History busy = scene.create(StreamKind.PLAIN);
+            History flooded = scene.create(StreamKind.AGING);
+            List<History> merged = List.of(scene.create(StreamKind.STRIPED), scene.create(StreamKind.WINDOWED));
+            scene.model.all().forEach(scene::append);
+            if (losesAll) {
+                loseRedisWithTheOwner(scene);
+            } else {
+                scene.site.kill(false);
+                scene.model.lose(false);
+                List<StripeId> keys =
+                        List.copyOf(scene.world.redis.image().keys().keySet());
+                keys.forEach(scene.world.redis::deleteByOthers);
+                scene.site.start();
+            }
+            Map<StreamKind, List<Gap>> first = gaps(scene);
+            first.forEach((stream, gaps) -> assertEquals(1, gaps.size(), stream + " has " + gaps));
+
+            for (int round = 0; round < 10; round++) {
+                // Young streams become idle in the long pause.
+                scene.site.run(round == 6 && youngBytes.equals("1KiB") ? 800_000 : 6_000);
+                if (round == 6 && youngBytes.equals("1KiB")) {
+                    assertTrue(scene.kept(quiet).isIdle());
+                    assertFalse(scene.kept(quiet).isIdleAndWhole());
+                }
+                scene.append(busy);
+                if (round == 1) {
+                    scene.site.trouble(0);
+                    scene.world.redis.dropConnections();
+                    scene.site.run(1_000);
+                } else if (round == 3) {
+                    scene.await(scene.writers.flood(flooded));
+                    merged.forEach(scene::append);
+                } else if (round == 9) {
+                    scene.append(quiet);
+                }
+                assertUnmoved(first, scene, "before change " + round);
+                if (round % 2 == 1) {
+                    scene.killAndStart();
+                } else if (kind == Plan.Kind.CLUSTER) {
+                    scene.site.handOver(() -> {});
+                } else {
+                    scene.site.stop(false);
+                    scene.site.start();
+                }
+                assertUnmoved(first, scene, "after change " + round);
+            }
+            scene.model.all().forEach(stream -> scene.await(scene.writers.fold(stream)));
+            scene.killAndStart();
+            assertUnmoved(first, scene, "in the archives");
+            scene.model.all().forEach(scene::checkWhole);
+        });
+    }
+
+    @Test
+    void theNextOwnerKnowsThatNoEventHadTheOrdinalOfAGap() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+            History stream = scene.create(StreamKind.QUIET);
+            loseRedisWithTheOwner(scene);
+            scene.site.run(10_000);
+            scene.append(stream);
+            List<Gap> first = scene.gaps(stream.kind);
+            scene.killAndStart();
+            assertEquals(first, scene.gaps(stream.kind));
+            assertEquals(3, scene.kept(stream).passedOver(0));
+            scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void aSecondLossWidensTheGap() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+            History stream = scene.create(StreamKind.QUIET);
+            loseRedisWithTheOwner(scene);
+            scene.site.run(10_000);
+            scene.append(stream);
+            scene.site.kill(false);
+            scene.model.lose(false);
+            scene.world.redis.removeByOthers(new StripeId(stream.id, 0), stream.events.lastKey());
+            scene.site.start();
+            scene.append(stream);
+            scene.killAndStart();
+            scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void aGapInOneStreamLetsNoHandOverCloseTheWindowOfAnother() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+            History quiet = scene.create(StreamKind.QUIET);
+            loseRedisWithTheOwner(scene);
+            assertEquals(1, scene.gaps(quiet.kind).size());
+            scene.site.run(10_000);
+            History windowed = scene.create(StreamKind.WINDOWED);
+            scene.await(scene.site.send(
+                    "a longer window",
+                    backend -> backend.ingest().put(windowed.kind.stream, Map.of("acceptance_window", "10m"))));
+            scene.append(windowed);
+            scene.site.handOver(() -> {});
+            assertEquals(List.of(), scene.gaps(windowed.kind));
+            assertFalse(scene.kept(windowed).snapshot().provisional().isEmpty());
+        });
+    }
+
+    @Test
+    void aShardWithAQuietGapStopsCleanAndNeedsItsRedisNoMore() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+            scene.create(StreamKind.QUIET);
+            loseRedisWithTheOwner(scene);
+            scene.site.run(10_000);
+            scene.create(StreamKind.PLAIN);
+            Map<StreamKind, List<Gap>> first = gaps(scene);
+            var last = scene.site.owner.shard().lastOwner();
+            scene.site.stop(false);
+            assertTrue(last.hasLeftMark());
+            scene.emptyRedis();
+            scene.site.start();
+            assertEquals(first, gaps(scene));
+        });
+    }
+
+    @Test
+    void aGapIsReadWhileItCantBeStoredAndIsStoredLater() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "1KiB", work, scene -> {
+            scene.site.run(1_000);
+            History stream = scene.create(StreamKind.QUIET);
+            scene.append(stream);
+            loseRedisWithTheOwner(scene);
+            scene.world.failingForcesPercent = 100;
+            List<Gap> first = scene.gaps(stream.kind);
+            assertTrue(scene.kept(stream).hasUnstoredLoss());
+            scene.world.failingForcesPercent = 0;
+            scene.site.run(5_000);
+            scene.killAndStart();
+            assertEquals(first, scene.gaps(stream.kind));
+        });
+    }
+}
