@@ -10,11 +10,12 @@ import org.junit.jupiter.api.Test;
 class ProgramTest {
     @Test
     void continuousIntegrationInstallsEveryProgramAndRequiresThem() throws IOException {
-        String script = Files.readString(Path.of(".ci", "run"));
+        String script = Files.readString(Path.of(".ci", "install"));
         for (Program program : Program.values()) {
             String needed = " " + program.names.get(0) + ":" + program.debianPackage;
-            assertTrue(script.contains(needed), ".ci/run lacks" + needed);
+            assertTrue(script.contains(needed), ".ci/install lacks" + needed);
         }
-        assertTrue(script.contains("export PROGRAMS=required"));
+        String run = Files.readString(Path.of(".ci", "run"));
+        assertTrue(run.contains("\n.ci/install\n") && run.contains("export PROGRAMS=required"));
     }
 }
