@@ -1,6 +1,7 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -66,8 +67,9 @@ final class SpreadStream {
             View view,
             @Nullable String filter,
             long waitMs) {
-        String before =
-                through.equals(Position.MAX) ? null : new Cursor(spread.generation(), through.next()).toString();
+        String before = through.equals(Position.MAX)
+                ? null
+                : new Cursor(spread.generation(), EventId.firstAbove(through)).toString();
         ReadRequest request =
                 new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true, filter);
         ShardReads reads = ports.shards().at(shard(member), ShardReads.class);

@@ -67,6 +67,11 @@ public record EventId(long number) implements Comparable<EventId> {
         return position.seq() == 0 && position.ms() > 0 ? lastBefore(position.ms()) : position.previous();
     }
 
+    /** The first position that an event can have above another one. A cursor can't hold those between the two. */
+    public static Position firstAbove(Position position) {
+        return position.seq() < LOW_MASK ? position.next() : new Position(position.ms() + 1, 0);
+    }
+
     static long number(long ms, long seq) {
         return ((ms - EPOCH_MS) << LOW_BITS) | seq;
     }

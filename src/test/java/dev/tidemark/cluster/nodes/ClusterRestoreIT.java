@@ -122,6 +122,13 @@ class ClusterRestoreIT {
         assertTrue(command.err().contains(why), command.err());
     }
 
+    private static List<JsonObject> gaps(Api api, String name) {
+        return api.lines(Api.stream(name) + "/events").stream()
+                .filter(line -> "gap".equals(line.getString("type")))
+                .map(gap -> JsonObject.of("from", gap.getString("from"), "to", gap.getString("to")))
+                .toList();
+    }
+
     /** The events are the first ones of the old stream, and a gap covers all others. Returns the ids. */
     private static List<String> assertWholeOrAnnounced(Api api, String name) {
         List<JsonObject> lines = api.lines(Api.stream(name) + "/events");
@@ -173,6 +180,9 @@ class ClusterRestoreIT {
                                 .getJsonArray("members")
                                 .size());
                 assertGroups(api);
+                List<JsonObject> gaps = gaps(api, "spread");
+                assertEquals(201, api.append("spread", List.of("1")).status());
+                assertEquals(gaps, gaps(api, "spread"), "an event after them moves no gap");
                 for (String name : BEFORE.keySet()) {
                     assertEquals(201, api.append(name, List.of("\"new\"")).status());
                     assertEquals(200, api.fold(name).status());
