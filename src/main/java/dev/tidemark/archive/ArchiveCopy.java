@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +74,13 @@ public final class ArchiveCopy {
     private Position last;
     private Position through = Position.MAX;
     private boolean keepsBlocks = true;
+    /** Gives the highest id of a copy for its first one. */
+    private UnaryOperator<Position> ends;
+    /** The last event of the copy that this one continues or replaces; null if there is none. */
+    private @Nullable Position otherEnd;
+
+    private boolean hasHole;
+    private boolean hasOther;
     /** Totals up to {@link #last}; null before the first part. */
     private @Nullable ArchiveTotals totals;
 
@@ -80,6 +88,25 @@ public final class ArchiveCopy {
     public ArchiveCopy(Source archive, Position after) {
         this.archive = archive;
         last = after;
+        // A copy of the shared queue ends with the file in which it begins, so that segments go with the files that
+        // they copy.
+        ends = first ->
+                archive.id().name().isShared() ? RollFiles.HOURLY.last(RollFiles.HOURLY.cycleOf(first)) : Position.MAX;
+    }
+
+    /** @param lastFor gives the highest id of the copy for its first one; that must be the end of a roll file */
+    public void endAt(UnaryOperator<Position> lastFor) {
+        ends = lastFor;
+    }
+
+    /** Names the last event of an earlier copy. The archive may have lost that event since, and more after it. */
+    public void follow(Position end) {
+        otherEnd = end;
+    }
+
+    /** True if the parts so far reach the last event of the earlier copy without a hole. Only then they may replace that. */
+    public boolean hasAllOfEarlier() {
+        return hasOther;
     }
 
     /** Gives each event of a block as an excerpt of its own from now on, for a reader that doesn't know blocks. */
@@ -133,10 +160,9 @@ public final class ArchiveCopy {
         return taken;
     }
 
-    /** A copy of the shared queue ends with the file in which it begins, so that segments go with the files that they copy. */
     private boolean isBeyond(Position event) {
-        if (archive.id().name().isShared() && through.equals(Position.MAX)) {
-            through = RollFiles.HOURLY.last(RollFiles.HOURLY.cycleOf(event));
+        if (through.equals(Position.MAX)) {
+            through = ends.apply(event);
         }
         return event.isAfter(through);
     }
@@ -147,11 +173,25 @@ public final class ArchiveCopy {
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
             // A walk starts early, inside a block or before a hole.
             taken.hole = false;
+            if (excerpt.hasEvents()) {
+                taken.lostThrough = Position.ZERO;
+            } else if (excerpt.isLost() && otherEnd != null) {
+                taken.lostThrough = Position.max(taken.lostThrough, excerpt.missingThrough());
+            }
             if (!counted) {
                 taken.totals.read(excerpt, 0);
             }
             return;
         }
+        if (otherEnd != null && taken.count == 0) {
+            // An archive that is made from this copy must leave everything up to there to the earlier one.
+            taken.totals.last = Position.max(taken.totals.last, last);
+        }
+        hasHole |= taken.hole || (excerpt.isWaypoint() && excerpt.compareKey(taken.totals.last) > 0);
+        hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
+        // The record of this loss stands before the beginning of the copy.
+        taken.hole |= taken.lostThrough.isAfter(last);
+        taken.lostThrough = Position.ZERO;
         long generation = archive.id().generation().number();
         if (taken.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || taken.hole)) {
             codec.waypoint(generation, taken.totals);
@@ -221,6 +261,8 @@ public final class ArchiveCopy {
         private int blockBytes;
         /** True if something unreadable was passed, and the copy doesn't tell that yet. */
         private boolean hole;
+        /** End of the recorded losses since the last event before this part. */
+        private Position lostThrough = Position.ZERO;
 
         private Position first = Position.ZERO;
         private Position last = Position.ZERO;

@@ -221,7 +221,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         if (before.cycle != RollFiles.NONE) {
             foldMs.accept(rollFiles.startMs(before.cycle));
         }
-        if (before.stripes().isEmpty()) {
+        if (before.stripes().isEmpty() && before.last.equals(Position.ZERO)) {
             return;
         }
         if (before.cycle == RollFiles.NONE) {

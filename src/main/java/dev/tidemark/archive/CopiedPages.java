@@ -57,6 +57,15 @@ public final class CopiedPages {
         return new Start(after, eventsBefore, at >= 0 && excerpt.hasEvents() ? excerpt.firstKey() : Position.ZERO);
     }
 
+    /** True if a block names another generation. Old waypoints name none. */
+    public static boolean isForeign(byte[] block, Generation own) {
+        Excerpt first = new Excerpt();
+        return load(first, block, 0) >= 0
+                && first.isWaypoint()
+                && first.generation() != 0
+                && first.generation() != own.number();
+    }
+
     /** True if one of the excerpts is a compressed block of events. */
     public static boolean hasBlocks(byte[] excerpts) {
         Excerpt excerpt = new Excerpt();

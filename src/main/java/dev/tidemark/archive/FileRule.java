@@ -28,6 +28,11 @@ public final class FileRule {
         return rule.files().cycleOf(id);
     }
 
+    /** The highest id in the file of an id. */
+    public Position endOfFile(Position id) {
+        return rule.last(fileOf(id));
+    }
+
     /** The file in which the last part of a copy begins, from its {@link ArchiveCopy#end}; {@link #NONE} if that can't be read. */
     public static int fileAt(String end) {
         ArchiveTotals totals = CleanClose.parse(end);

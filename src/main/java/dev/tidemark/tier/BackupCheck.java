@@ -241,7 +241,7 @@ public final class BackupCheck {
     private CopiedPages.@Nullable Start start(SegmentChain segments) throws IOException {
         try {
             Segment first = Segment.open(store, segments.first().object());
-            return CopiedPages.start(SegmentCodec.readBlock(first.packed(0, 1)));
+            return CopiedPages.start(first.block(0));
         } catch (SegmentCodec.Damaged e) {
             return null;
         }

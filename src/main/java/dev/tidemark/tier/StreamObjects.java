@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -60,6 +61,12 @@ public record StreamObjects(String folder) {
         return parts.matches() ? new StreamObjects(parts.group(1)) : null;
     }
 
+    /** The generation in the folder's name; null if that isn't one. */
+    public @Nullable Generation generation() {
+        return Generation.parseOrNull(
+                folder.substring(folder.lastIndexOf('/', folder.length() - 2) + 1, folder.length() - 1));
+    }
+
     public static boolean isRecord(String name) {
         return name.endsWith(".json");
     }
@@ -90,7 +97,7 @@ public record StreamObjects(String folder) {
     }
 
     /** The content of a small object. */
-    static String text(ObjectStore store, ObjectStore.Stored object) throws IOException {
+    public static String text(ObjectStore store, ObjectStore.Stored object) throws IOException {
         return new String(store.get(object.name(), 0, (int) object.bytes()), StandardCharsets.UTF_8);
     }
 

@@ -2,6 +2,8 @@ package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,6 +61,7 @@ public final class TierOwner {
     private List<ObjectStore.Stored> late = List.of();
 
     private volatile boolean fenced;
+    private volatile boolean claimIsGone;
 
     /**
      * @param id id of the data directory
@@ -93,6 +96,38 @@ public final class TierOwner {
     /** True once a {@link #check} has found a later claim. Any thread. */
     public boolean isFenced() {
         return fenced;
+    }
+
+    /** True if the last {@link #check} didn't find our claim. Nothing that was uploaded can be relied on then. Any thread. */
+    public boolean isClaimGone() {
+        return claimIsGone;
+    }
+
+    /** The newest event of a folder that this data directory, or a copy of it, has uploaded. Comes after {@link #newest}. */
+    public Position newestUploaded(TierListing listing) {
+        long othersEpoch = claims.stream()
+                .map(ObjectStore.Stored::name)
+                .filter(claim -> !claim.endsWith(STOPPED) && !claim.endsWith("_" + server))
+                .mapToLong(TierOwner::epochOf)
+                .max()
+                .orElse(StreamObjects.EPOCH);
+        Position newest = Position.ZERO;
+        for (ObjectStore.Stored object : listing.objects()) {
+            StreamObjects.Range range = StreamObjects.Range.of(object.name());
+            if (range != null
+                    && range.epoch() > othersEpoch
+                    && range.through().isAfter(newest)
+                    && hasOurIds(object.name())) {
+                newest = range.through();
+            }
+        }
+        return newest;
+    }
+
+    private static boolean hasOurIds(String segment) {
+        StreamObjects stream = StreamObjects.owning(segment);
+        Generation generation = stream == null ? null : stream.generation();
+        return generation != null && !generation.isAdopted() && !StreamObjects.isOfQueue(segment);
     }
 
     /** Lists the tier for a restore. Uploads go on from the same listing, so that a segment that arrives late can't put S above W. */
@@ -280,7 +315,7 @@ public final class TierOwner {
         return claim.isEmpty() ? 0 : Long.parseLong(claim.substring(OWNERS.length(), claim.indexOf('_')));
     }
 
-    /** @throws IOException if another server has taken the tier over, or if a shard's claim is gone */
+    /** @throws IOException if another server has taken the tier over, or if our claim is gone */
     public void check() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         // Only a later owner can have begun a format that we don't read.
@@ -290,8 +325,13 @@ public final class TierOwner {
             fenced = true;
             throw lostTo(last);
         }
-        if (isAppointed() && !last.equals(name)) {
-            throw lostTo(last);
+        claimIsGone = !last.equals(name);
+        if (claimIsGone) {
+            throw isAppointed()
+                    ? lostTo(last)
+                    : new IOException(
+                            (last.isEmpty() ? "the tier is empty" : "the tier has lost this server's claim")
+                                    + ": perhaps its disk isn't mounted. Put it back, or restart the server to copy the archive again");
         }
     }
 

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 /**
  * Runs the real shard on real files and a {@link SimulatedMachine}. A seed draws a {@link Plan}, the clients' requests, the {@link Faults} and
  * the order of all tasks. The {@link Model} checks each response. In the end all faults heal, everything is read, and everything is deleted.
+ * A single server that has lost nothing then gets a {@link SpoiledFile}.
  *
  * <p>One thread shows no data races, and the fake Redis runs no Lua. There are no ports, and no spread or adopted streams.
  */
@@ -87,6 +88,10 @@ final class ShardSimulation {
             }
             readEverything();
             deleteEverything();
+            if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
+                site.owner.machine.killAfterWrites(Integer.MAX_VALUE);
+                new SpoiledFile(new ScriptedServer(world, site, plan.settings()), plan.hasTier()).run();
+            }
         } finally {
             site.close();
         }

@@ -38,6 +38,7 @@ class ShardSimulationTest {
                 "filtered reads",
                 "followed events",
                 "drained groups",
+                "spoiled files",
                 "deliveries by key",
                 "gaps that were read again",
                 "gaps: LOST"));

@@ -177,6 +177,19 @@ final class Site {
         startOn(newProcess());
     }
 
+    /** Starts a single server that may refuse its directory. Gives the reason; empty if it serves. */
+    String tryStart() throws IOException {
+        world.time.run(RESTART_MS_MIN);
+        Future<?> start = begin(newProcess(), false);
+        if (owner.await("the start", start)) {
+            started();
+            return "";
+        }
+        world.note("a start is refused");
+        kill(false);
+        return start.cause().getMessage();
+    }
+
     private Owner newProcess() throws IOException {
         data = work.resolve("data-" + directories++);
         if (!plan.inCluster() && owner != null && Files.exists(owner.machine.remains())) {
@@ -193,6 +206,10 @@ final class Site {
             kill(false);
             world.time.run(Math.max(RESTART_MS_MIN, (troubledUntilMs - RECOVERY_MS - world.time.elapsedMs() + 1)));
         }
+        started();
+    }
+
+    private void started() throws IOException {
         doubtedUntilMs = 0;
         claimAtStart = newestClaim();
         startedMs = world.time.elapsedMs();
@@ -202,14 +219,19 @@ final class Site {
         }
     }
 
-    private boolean starts(Owner next, boolean doubted) {
+    private Future<?> begin(Owner next, boolean doubted) {
         onRestart.run();
         owner = next;
         open.clear();
         startedMs = Long.MAX_VALUE;
-        boolean isTroubled = world.time.elapsedMs() < troubledUntilMs;
+
         world.trace("epoch " + ++epoch);
-        Future<?> start = next.start(epoch, doubted);
+        return next.start(epoch, doubted);
+    }
+
+    private boolean starts(Owner next, boolean doubted) {
+        boolean isTroubled = world.time.elapsedMs() < troubledUntilMs;
+        Future<?> start = begin(next, doubted);
         if (world.oneIn(25)) {
             world.time.run(world.random.nextInt(200));
             world.note("a kill during a start");

@@ -88,11 +88,15 @@ final class ArchiveParts {
                 throw SharedQueue.deleted(id);
             }
             // After the parts, because the base rises only to what the folder has.
-            RecentPart.Loaded loaded = recent.load(floor.get(), isEnough, queue.log()::excerpts, use);
+            RecentPart.Loaded loaded =
+                    recent.load(floor.get(), isEnough, queue.log()::excerpts, queue.log().outdated, use);
             boolean isShort = recent.summary().isBeyond(loaded.archive().totals());
             if (loaded.lacksParts() && row.summary != recent.encoded()) {
                 // A compaction may have removed the entries.
                 continue;
+            }
+            if (loaded.lacksEvents(recent.summary())) {
+                queue.hasLostEvents.set(true);
             }
             ArchiveTotals left = loaded.archive().totals();
             ArchiveTotals inFolder = isShort ? folderEnd() : left;

@@ -2,6 +2,7 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.archive.store.Splice;
 import dev.tidemark.event.id.Problem;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,15 +162,19 @@ final class Compaction {
             return Change.of(row.name, row.generation, head -> head);
         }
         byte[] body = recent.pieces().length == 0 ? excerpts.get(summary.parts().body()) : null;
-        if (body != null) {
+        if (body != null && Splice.before(recent.generation(), body) != null) {
             return Change.ofJoin(row, body, summary.parts());
         }
-        SmallArchive joined = recent.load(
-                        summary.start(),
-                        before -> false,
-                        excerpts::get,
-                        splice -> splice.packing(summary.end().producersFrom()))
-                .archive();
+        RecentPart.Loaded loaded = recent.load(
+                summary.start(),
+                before -> false,
+                excerpts::get,
+                log.outdated,
+                splice -> splice.packing(summary.end().producersFrom()));
+        SmallArchive joined = loaded.archive();
+        if (loaded.lacksEvents(summary)) {
+            queue.hasLostEvents.set(true);
+        }
         if (summary.isBeyond(joined.totals()) && row.isYoung()) {
             checkEnd(row);
         }

@@ -99,6 +99,9 @@ final class QueueUpkeep {
 
     /** True if one was due. */
     private boolean beginCompaction(long spareBytes) {
+        if (log.usedCopy.get()) {
+            needsCompaction = true;
+        }
         long removedMs = rows.removedMs;
         // A clock that was set back must not put an erasure off.
         boolean erases =
@@ -121,6 +124,7 @@ final class QueueUpkeep {
         compactedThrough = Math.max(compactedThrough, running.end);
         if (running.isDone()) {
             compaction = null;
+            log.usedCopy.set(false);
             if (!running.isComplete) {
                 needsCompaction = true;
             }

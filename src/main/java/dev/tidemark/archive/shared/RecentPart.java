@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Generation;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -28,7 +29,14 @@ record RecentPart(Generation generation, byte[] encoded, Summary summary, long[]
      * @param isAll false if older parts were left out
      * @param lacksParts true if an entry couldn't be read
      */
-    record Loaded(ArchiveTotals start, SmallArchive archive, boolean isAll, boolean lacksParts) {}
+    record Loaded(ArchiveTotals start, SmallArchive archive, boolean isAll, boolean lacksParts) {
+        /** True if unreadable entries have taken events that a summary counts. */
+        boolean lacksEvents(Summary of) {
+            return lacksParts
+                    && (of.isBeyond(archive.totals())
+                            || archive.totals().of(0).lost() > of.count().lost());
+        }
+    }
 
     /** Their numbers, rising in the order of the events. A body may have a higher number than its pieces. */
     long[] entries() {
@@ -50,6 +58,7 @@ record RecentPart(Generation generation, byte[] encoded, Summary summary, long[]
             ArchiveTotals floor,
             Predicate<ArchiveTotals> isEnough,
             LongFunction<byte @Nullable []> excerpts,
+            OutdatedParts outdated,
             UnaryOperator<Splice> use) {
         long[] entries = entries();
         Deque<byte[]> parts = new ArrayDeque<>();
@@ -59,9 +68,12 @@ record RecentPart(Generation generation, byte[] encoded, Summary summary, long[]
         boolean mayStop = summary.count().lost() == 0;
         for (int i = entries.length - 1; i >= 0 && start == null; i--) {
             byte[] part = excerpts.apply(entries[i]);
-            ArchiveTotals before = part == null ? null : Splice.before(part);
+            ArchiveTotals before = part == null ? null : Splice.before(generation, part);
             if (part == null || before == null) {
                 lacksParts = true;
+                if (entries[i] == summary.parts().body()) {
+                    standIn(outdated.below(entries[i], generation), parts);
+                }
             } else if (before.lastOrdinal(0) < summary.count().lastOrdinal()) {
                 parts.addFirst(part);
                 if (mayStop && before.lastOrdinal(0) <= floor.lastOrdinal(0)) {
@@ -81,6 +93,16 @@ record RecentPart(Generation generation, byte[] encoded, Summary summary, long[]
         return new Loaded(start, archive, start.lastOrdinal(0) <= floor.lastOrdinal(0), lacksParts);
     }
 
+    /** Puts outdated parts before the others. Events beyond the summary's end are written off, and stay so. */
+    private void standIn(List<byte[]> outdated, Deque<byte[]> parts) {
+        for (int i = outdated.size() - 1; i >= 0; i--) {
+            SmallArchive part = SmallArchive.of(generation, outdated.get(i));
+            if (part != null && !part.totals().last.isAfter(summary.last())) {
+                parts.addFirst(part.bytes());
+            }
+        }
+    }
+
     private SmallArchive splice(ArchiveTotals start, Deque<byte[]> parts, UnaryOperator<Splice> use) {
         Splice splice = use.apply(new Splice(generation, start));
         parts.forEach(splice::add);
@@ -89,7 +111,7 @@ record RecentPart(Generation generation, byte[] encoded, Summary summary, long[]
 
     private boolean endsWithoutEvent(Deque<byte[]> parts) {
         byte[] newest = parts.peekLast();
-        ArchiveTotals before = newest == null ? null : Splice.before(newest);
+        ArchiveTotals before = newest == null ? null : Splice.before(generation, newest);
         SmallArchive archive = newest == null ? null : SmallArchive.of(generation, newest);
         return before != null && (archive == null || archive.totals().last.equals(before.last));
     }

@@ -4,11 +4,13 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
@@ -22,7 +24,9 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The shared queue in a data directory: finds or makes its two folders, and gives streams theirs. All calls block. */
@@ -32,6 +36,9 @@ public final class SharedFiles implements Folders {
 
     /** Name of the file that tells that a data directory began with a release that knows format 8. */
     public static final String NEW_DATA = "new-data";
+
+    /** Stands for the damaged files that compactions remove. Health and checks name it like any file that was put aside. */
+    private static final String LOSS_NOTE = "earlier" + RollFiles.SUFFIX + ArchiveFolder.DAMAGED;
 
     /** The settings of both folders. */
     public static final Map<Setting, Object> SETTINGS =
@@ -63,6 +70,17 @@ public final class SharedFiles implements Folders {
      */
     public Opened open(Collection<StreamRecord> found, Generation ofNew, QueueOptions wanted, Executor worker)
             throws IOException {
+        return open(found, ofNew, wanted, worker, queue -> Optional.empty());
+    }
+
+    /** @param copies gives the copy of a queue in the tier */
+    public Opened open(
+            Collection<StreamRecord> found,
+            Generation ofNew,
+            QueueOptions wanted,
+            Executor worker,
+            Function<StreamId, Optional<QueueCopy>> copies)
+            throws IOException {
         StreamRecord there = named(found, StreamName.SHARED_QUEUE);
         Path needed = data.path().resolve(NEEDED);
         if (there == null && Files.exists(needed)) {
@@ -85,6 +103,7 @@ public final class SharedFiles implements Folders {
         StreamRecord index = oldIndex == null ? draft(StreamName.SHARED_INDEX, generation) : oldIndex;
         SharedQueue queue = SharedQueue.over(
                 generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
+        copies.apply(entries.id()).ifPresent(queue::copiedTo);
         if (there == null && options.isAuto()) {
             queue.sortNames();
             return new Opened(queue, List.of(entries, index));
@@ -96,12 +115,36 @@ public final class SharedFiles implements Folders {
         if (oldIndex == null) {
             records.create(index);
         }
+        boolean wasNeeded = Files.exists(needed);
         load(queue, entries, index);
+        lookForAbsentFiles(queue, entries, index, wasNeeded);
         queue.admit(true);
         if (hasPieces) {
             queue.beginPieces();
         }
         return new Opened(queue, List.of(entries, index));
+    }
+
+    /** A file that the tier can't replace stops the start, because the first use of its streams would make their loss final. */
+    private void lookForAbsentFiles(SharedQueue queue, StreamRecord entries, StreamRecord index, boolean areNeeded)
+            throws IOException {
+        Path folder = archives.stream(entries).path();
+        for (int cycle : AbsentFiles.of(folder, archives.stream(index).path())) {
+            if (areNeeded && !queue.log().isCopied(RollFiles.HOURLY.last(cycle).ms())) {
+                throw new IllegalStateException(folder.resolve(RollFiles.HOURLY.fileName(cycle))
+                        + ", a file of the shared queue, is missing. Put it back. To go on with gaps in the young streams, remove "
+                        + data.path().resolve(NEEDED));
+            }
+            queue.compactSoon();
+        }
+    }
+
+    /** Leaves a file that makes health warn. The damaged file can't stay for that, because it may have deleted streams. */
+    public static void noteLoss(Path folder) throws IOException {
+        Disk.replace(
+                folder.resolve(LOSS_NOTE),
+                "Entries of the shared queue couldn't be read. Streams that have lost events have gaps.\n",
+                true);
     }
 
     private void load(SharedQueue queue, StreamRecord entries, StreamRecord index) throws IOException {

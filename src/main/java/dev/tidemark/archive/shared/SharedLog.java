@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.PayloadRead;
 import dev.tidemark.event.Event;
@@ -18,10 +19,14 @@ import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,12 +36,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A second archive, the index, has the heads alone under the same numbers. A start reads only that, and the entries after its end.
  * The index also tells which streams a damaged entry held. It follows a little later, and is made anew if it is missing.
  *
+ * <p>An entry that the disk lacks is read from the {@link QueueCopy}. It counts as lost only if that is known to lack it too.
+ *
  * <p>All calls block. One thread at a time, but for {@link #excerpts} and the figures.
  */
 final class SharedLog {
     private static final String TYPE = "application/octet-stream";
     private static final int PAGE_ENTRIES = 2_048;
     private static final int PAGE_BYTES = 1 << 20;
+    /** Number of entries by which a copy is told from that of another history. */
+    private static final int COMPARED_ENTRIES = 256;
+
     private static final byte[] NO_EXCERPTS = new byte[0];
 
     /** Takes entries in their order. */
@@ -52,9 +62,15 @@ final class SharedLog {
     /** The highest number that was given. Numbers of failed writes aren't given again. */
     private long given;
     /** The highest number that was written. */
-    private long written;
+    private volatile long written;
     /** The end of the newest loss of files that later entries follow. */
     private volatile long lostThrough;
+    /** Null without a tier. */
+    volatile @Nullable QueueCopy copy;
+    /** Set whenever an entry has come from the copy, so that a compaction brings it back to the disk. */
+    final AtomicBoolean usedCopy = new AtomicBoolean();
+
+    final OutdatedParts outdated = new OutdatedParts(this);
 
     /** @param fileBytes size of a file and its index from which the next file begins */
     SharedLog(Generation generation, ArchiveAppender entries, ArchiveAppender index, long fileBytes) {
@@ -130,11 +146,50 @@ final class SharedLog {
         index.open();
         written = Math.max(entries.provenThrough().ms(), indexed());
         given = Math.max(EventId.EPOCH_MS, written);
-        long done = Math.max(pruned(entries), pruned(index));
-        while (done < indexed()) {
-            done = page(index, done, indexed(), to, (after, through) -> replay(after, through, to));
+        heads(0, written, to);
+    }
+
+    /** The newest entry that was written, also if it is lost by now. */
+    long written() {
+        return written;
+    }
+
+    /** Gives the heads of some entries, from the index where that has them. Any thread. */
+    void heads(long after, long through, Taker to) {
+        long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
+        long indexed = Math.min(through, indexed());
+        while (done < indexed) {
+            done = page(index, done, indexed, to, (from, last) -> replay(from, last, to));
         }
-        replay(done, written, to);
+        replay(done, through, to);
+    }
+
+    /** True if the copy has all entries that were written up to a number. */
+    boolean isCopied(long through) {
+        QueueCopy uploaded = copy;
+        return uploaded != null && uploaded.through().ms() >= Math.min(through, written);
+    }
+
+    /** False if the newest entries of the copy weren't written here. Each number would then stand for two entries. Any thread. */
+    boolean continuesCopy() {
+        QueueCopy uploaded = copy;
+        long last = uploaded == null ? 0 : uploaded.through().ms();
+        if (last > written) {
+            return false;
+        }
+        long after = Math.max(last - COMPARED_ENTRIES, Math.max(pruned(entries), pruned(index)));
+        NavigableMap<Long, Head> here = new TreeMap<>();
+        heads(after, last, (entry, head, excerpts) -> here.put(entry, head));
+        Map<Long, Head> there = new HashMap<>();
+        readCopy(after, last, (entry, head, excerpts) -> there.put(entry, head), (from, through) -> {});
+        return there.entrySet().stream().allMatch(copied -> {
+            Map.Entry<Long, Head> own = here.ceilingEntry(copied.getKey());
+            return own != null
+                    && (own.getValue().kind() == Head.Kind.DOUBT
+                            || Arrays.equals(
+                                    own.getValue().entry(NO_EXCERPTS),
+                                    copied.getValue().entry(NO_EXCERPTS)));
+        });
     }
 
     private void replay(long after, long through, Taker to) {
@@ -145,12 +200,26 @@ final class SharedLog {
 
     /** Gives some entries, and returns the number up to which that was done. */
     long read(long after, long through, Taker to) {
-        return page(
-                entries,
-                after,
-                through,
-                to,
-                (from, last) -> to.take(last, Head.of(Head.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS)));
+        Lack doubt = (from, last) -> to.take(last, Head.of(Head.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS));
+        return page(entries, after, through, to, (from, last) -> readCopy(from, last, notingUse(to), doubt));
+    }
+
+    private Taker notingUse(Taker to) {
+        return (entry, head, excerpts) -> {
+            usedCopy.set(true);
+            to.take(entry, head, excerpts);
+        };
+    }
+
+    private void readCopy(long after, long through, Taker to, Lack lack) {
+        QueueCopy uploaded = copy;
+        if (uploaded == null) {
+            lack.between(after, through);
+            return;
+        }
+        for (long done = after; done < through; ) {
+            done = give(uploaded.read(at(done), at(through), PAGE_ENTRIES, PAGE_BYTES), done, through, to, lack);
+        }
     }
 
     /** Deals with the entries in a range, which can't be read. */
@@ -181,7 +250,9 @@ final class SharedLog {
             give(done, entry.id().ms(), entry.bytes(), to, lack);
             done = entry.id().ms();
         }
-        return done > after ? done : pageWithGaps(from, after, limit, to, lack);
+        return done > after
+                ? done
+                : give(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, lack);
     }
 
     private static void give(long before, long entry, ByteBuffer bytes, Taker to, Lack lack) {
@@ -193,8 +264,7 @@ final class SharedLog {
         }
     }
 
-    private static long pageWithGaps(ArchiveReader from, long after, long limit, Taker to, Lack lack) {
-        ArchivePage page = from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES);
+    private static long give(ArchivePage page, long after, long limit, Taker to, Lack lack) {
         Chunk events = page.events();
         Deque<Gap> gaps = new ArrayDeque<>(page.gaps());
         long done = after;
@@ -234,6 +304,15 @@ final class SharedLog {
             }
             if (next == from) {
                 found.compute(rising[next++], (same, none) -> excerptsWithGaps(first));
+            }
+        }
+        for (long entry : rising) {
+            if (!found.containsKey(entry) && entry > pruned()) {
+                readCopy(
+                        entry - 1,
+                        entry,
+                        notingUse((same, head, excerpts) -> found.put(entry, rest(excerpts))),
+                        (from, last) -> {});
             }
         }
         return found;
@@ -363,6 +442,6 @@ final class SharedLog {
         for (ArchiveAppender archive : List.of(index, entries)) {
             Position unused = archive.prune(at(through + 1), Long.MAX_VALUE, 0, Position.MAX);
         }
-        return entries.earliest().ms() > through;
+        return entries.earliest().ms() > through && !isHalfPruned();
     }
 }

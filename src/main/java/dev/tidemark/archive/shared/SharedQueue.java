@@ -3,6 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.EventId;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -50,6 +52,8 @@ public final class SharedQueue implements YoungStreams {
     final Rows rows = new Rows();
     final Moves moves = new Moves(this);
     final Folders folders;
+    final AtomicBoolean hasLostEvents = new AtomicBoolean();
+
     private final @Nullable SharedLog log;
     private final @Nullable SharedWriter writer;
     private final QueueOptions options;
@@ -121,6 +125,21 @@ public final class SharedQueue implements YoungStreams {
             sortNames();
         }
         exists = true;
+    }
+
+    /** Lets entries that the disk lacks come from the tier. */
+    public void copiedTo(QueueCopy copy) {
+        log().copy = copy;
+    }
+
+    /** False if the tier has entries that this queue never had, as after an older copy of the data directory. Blocks. */
+    public boolean continuesCopy() {
+        return !exists || log().continuesCopy();
+    }
+
+    /** True if unreadable entries have cost events since the last call. */
+    public boolean takeLoss() {
+        return hasLostEvents.getAndSet(false);
     }
 
     /** False until the queue has its folders. */
@@ -336,8 +355,17 @@ public final class SharedQueue implements YoungStreams {
 
     /** The records of the young streams that a test accepts, given their generations. */
     public List<StreamRecord> streams(Predicate<Generation> wanted) {
+        return records(row -> wanted.test(new Generation(row.generation)));
+    }
+
+    /** The records of the young streams whose names have a prefix. */
+    public List<StreamRecord> streamsWith(String prefix) {
+        return records(row -> row.name.startsWith(prefix));
+    }
+
+    private List<StreamRecord> records(Predicate<Row> wanted) {
         return rows.streams().stream()
-                .filter(row -> row.isYoung() && wanted.test(new Generation(row.generation)))
+                .filter(row -> row.isYoung() && wanted.test(row))
                 .sorted(Comparator.comparing(row -> row.name))
                 .map(row -> rows.record(row.head()))
                 .toList();

@@ -46,10 +46,12 @@ public final class Splice {
         waiting = new ChunkBuilder(generation, 0);
     }
 
-    /** The totals before a part; null if the part has another form. */
-    public static @Nullable ArchiveTotals before(byte[] part) {
+    /** The totals before a part; null if the part has another form, or belongs to another stream. */
+    public static @Nullable ArchiveTotals before(Generation generation, byte[] part) {
         Excerpt first = new Excerpt();
-        if (SmallArchive.load(part, 0, first) == 0 || !first.isWaypoint()) {
+        if (SmallArchive.load(part, 0, first) == 0
+                || !first.isWaypoint()
+                || first.generation() != generation.number()) {
             return null;
         }
         ArchiveTotals before = new ArchiveTotals();

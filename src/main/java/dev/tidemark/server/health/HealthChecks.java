@@ -138,6 +138,12 @@ public final class HealthChecks implements Health {
         List<String> warnings = new ArrayList<>(shard.live().facts().warnings());
         warnings.add(replicas.trouble());
         warnings.add(shard.pressure().isOn() ? shard.pressure().trouble() : "");
+        int idle = shard.idleStreams().getAsInt();
+        if (shard.pressure().isOn() && idle > 0 && shard.live().child() == null) {
+            warnings.add("each of the " + idle
+                    + " idle streams may keep about 650 bytes of keys in an external Redis, which no trim frees:"
+                    + " raise maxmemory, delete streams, or set archive.young_bytes to a size");
+        }
         long quarantined = shard.keepers().counters.quarantined.sum();
         warnings.add(
                 quarantined == 0

@@ -24,6 +24,8 @@ import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.storage.OnDisk;
 import dev.tidemark.shard.storage.Storage;
 import dev.tidemark.shard.storage.WithTier;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.owner.UploadedQueue;
 import dev.tidemark.tier.sync.TierStart;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -33,7 +35,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -58,21 +62,34 @@ public final class LocalState implements ShardState {
                 .map(steps.next("fetching the streams from the tier"))
                 .compose(named -> fill(machine, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
-                .compose(filled -> {
+                .compose(isCompared -> {
                     // Not earlier: the records know their folder, which the filling replaces.
                     StreamRecords records = new StreamRecords(data.archive(), machine.disk());
                     Archive archive = DiskStart.archive(machine, options, data, steps);
                     SharedFiles files = new SharedFiles(data, records, archive);
+                    Optional<ObjectStore> store =
+                            Optional.ofNullable(options.tier()).map(tier -> machine.store(tier.url()));
                     Future<Listed> listed = TierStart.onWorker(vertx, () -> {
-                        StreamRecords.Listing all = DiskStart.list(records, machine.clock());
-                        SharedFiles.Opened young = files.open(
-                                all.streams(),
-                                Generation.random(machine.random()),
-                                options.young(),
-                                DiskStart.writer(vertx));
-                        young.queue().completeIndex();
-                        return new Listed(young, new Reunion(young.queue()).of(all));
-                    });
+                                StreamRecords.Listing all = DiskStart.list(records, machine.clock());
+                                SharedFiles.Opened young = files.open(
+                                        all.streams(),
+                                        Generation.random(machine.random()),
+                                        options.young(),
+                                        DiskStart.writer(vertx),
+                                        queue -> store.map(tier -> new UploadedQueue(tier, queue, machine.clock())));
+                                young.queue().completeIndex();
+                                return new Listed(young, new Reunion(young.queue()).of(all));
+                            })
+                            .compose(onDisk -> !isCompared
+                                    ? Future.succeededFuture(onDisk)
+                                    : askTier(
+                                                    vertx,
+                                                    () -> TierStart.unlessOlder(
+                                                            store.orElseThrow(),
+                                                            data,
+                                                            onDisk.young().queue(),
+                                                            archive.newest()))
+                                            .map(onDisk));
                     Future<LiveLogParts> live = LiveLogParts.open(machine, options.redis(), data)
                             .onSuccess(opened -> steps.undoBy(opened::close));
                     return Future.join(live, listed)
@@ -128,8 +145,10 @@ public final class LocalState implements ShardState {
      * Gives a new data directory the streams that the tier has, each with its newest events. Older ones are read from the tier. Does nothing
      * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without a tier, fails if only a
      * tier has older events. Fails also if another server has used the tier since this directory did.
+     *
+     * @return true if the directory was used before, and its tier responds in time
      */
-    private static Future<DataDirectory> fill(Machine machine, ShardOptions options, DataDirectory data) {
+    private static Future<Boolean> fill(Machine machine, ShardOptions options, DataDirectory data) {
         Vertx vertx = machine.vertx();
         TierSync.Options tier = options.tier();
         if (tier == null) {
@@ -138,7 +157,8 @@ public final class LocalState implements ShardState {
                         if (isNew(data)) {
                             SharedFiles.markNew(data);
                         }
-                        return TierStart.withoutTier(data);
+                        var unused = TierStart.withoutTier(data);
+                        return false;
                     },
                     false);
         }
@@ -161,12 +181,18 @@ public final class LocalState implements ShardState {
                     return isNew;
                 })
                 .compose(isNew -> isNew
-                        ? Future.succeededFuture(data)
-                        : TierStart.onWorker(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data))
-                                .timeout(WithTier.FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
-                                .recover(failure -> failure instanceof TimeoutException
-                                        ? Future.succeededFuture(data)
-                                        : Future.failedFuture(failure)));
+                        ? Future.succeededFuture(false)
+                        : askTier(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data)));
+    }
+
+    /** Runs a check that may refuse the start. False if the tier takes too long for that. */
+    private static Future<Boolean> askTier(Vertx vertx, Callable<?> check) {
+        return TierStart.onWorker(vertx, check)
+                .map(true)
+                .timeout(WithTier.FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
+                .recover(failure -> failure instanceof TimeoutException
+                        ? Future.succeededFuture(false)
+                        : Future.failedFuture(failure));
     }
 
     private static boolean isNew(DataDirectory data) throws IOException {

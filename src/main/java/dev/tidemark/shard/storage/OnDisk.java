@@ -138,9 +138,9 @@ public class OnDisk implements Storage {
         return folder;
     }
 
-    /** Programs may read the keys of a stream, unless the operator has chosen a size for young streams and this one has no folder. */
+    /** Programs may read the keys of a stream in an external Redis. The layout of our own Redis is private. */
     StreamKeys.Left leftInRedis(KeeperStream stream) {
-        boolean keepsKeys = young.queue().options().isAuto() || young.queue().hasFolder(stream.id());
+        boolean keepsKeys = ground.found().live().child() == null && !young.restsEarly(stream.id());
         return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
     }
 
@@ -360,7 +360,7 @@ public class OnDisk implements Storage {
             if (base != null && !tierHas(id, base)) {
                 return false;
             }
-            if (stream.name().isJournal() || (!isDirect && leftInRedis(stream) == StreamKeys.Left.NOTHING)) {
+            if (stream.name().isJournal() || (!isDirect && young.restsEarly(id))) {
                 return true;
             }
             return ground.options().measured().stream().noneMatch(stream.name().value()::startsWith)

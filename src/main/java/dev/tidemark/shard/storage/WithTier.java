@@ -17,7 +17,9 @@ import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.owner.TierUpload;
+import dev.tidemark.tier.owner.UploadedQueue;
 import dev.tidemark.tier.sync.TierStop;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -50,16 +52,20 @@ public class WithTier extends OnDisk {
     public WithTier(Ground ground) {
         super(ground);
         TierSync.Options options = Objects.requireNonNull(ground.options().tier());
+        ObjectStore store = ground.machine().store(options.url());
         tier = new TierSync(
                 ground.vertx(),
                 options,
-                ground.machine().store(options.url()),
+                store,
                 ground.found().data(),
                 ground.found().tierOwner(),
                 ground.options().shards(),
                 new ForUploads(),
                 ground.clock());
         stop = tier.newStop();
+        ground.found().young().own().stream()
+                .findFirst()
+                .ifPresent(queue -> young.queue().copiedTo(new UploadedQueue(store, queue.id(), ground.clock())));
         rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.leavable(), options.localMaxAgeMs());
     }
 
@@ -268,6 +274,16 @@ public class WithTier extends OnDisk {
         @Override
         public Optional<TierUpload.Source> sharedQueue() {
             return young.source();
+        }
+
+        @Override
+        public boolean continuesQueue() {
+            return young.queue().continuesCopy();
+        }
+
+        @Override
+        public long earlierIdsBelowMs() {
+            return ground.ids().ids.startMs();
         }
 
         @Override

@@ -121,7 +121,22 @@ final class YoungQueue {
                 queue.streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
             all.foundAwake(stream.id().name(), registered.contains(stream.id().generation()));
         }
+        ground.options().measured().forEach(this::wakeAll);
         queue.host(host);
+    }
+
+    /** Only streams that are awake have metrics. */
+    private void wakeAll(String prefix) {
+        for (StreamRecord stream : queue.streamsWith(prefix)) {
+            if (!stream.id().name().isJournal() && !restsEarly(stream.id())) {
+                var unused = idle().wake(stream.id());
+            }
+        }
+    }
+
+    /** True if the operator has chosen a size for young streams, and this one has no folder. It then has no metrics and keeps no keys. */
+    boolean restsEarly(StreamId stream) {
+        return !queue.options().isAuto() && !queue.hasFolder(stream);
     }
 
     /** Lets streams become idle, and gives the end of that. */
@@ -253,7 +268,20 @@ final class YoungQueue {
 
     /** See {@link SharedQueue#tend}. */
     private boolean tend(SafeMark prunable, long spareBytes) {
+        if (queue.takeLoss()) {
+            noteLoss();
+        }
         return queue.tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
+    }
+
+    private void noteLoss() {
+        StreamRecord own = found.young().own().get(0);
+        try {
+            SharedFiles.noteLoss(found.archive().stream(own).path());
+            var unused = found.archive().look(own);
+        } catch (IOException e) {
+            LOG.error("the shared queue has lost events, and that can't be noted for health: {}", e.getMessage());
+        }
     }
 
     /** Looks for missing files of the queue, and removes damaged ones that a compaction has outdated. */

@@ -12,6 +12,7 @@ import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -26,7 +27,9 @@ public final class Tier {
     private static final int CACHE_HEAP_SHARE = 16;
 
     private final TierIndex index = new TierIndex();
+    private final TierObjects objects;
     private final SegmentCache cache;
+    private final TierOwner owner;
     /** True if readers see no watermark above S, because the next owner has only the tier. */
     private final boolean showsOnlyCopied;
     /** Name of the file in the data directory that tells that only the tier has older events. */
@@ -59,12 +62,13 @@ public final class Tier {
             TierUpload.Sources sources,
             Consumer<StreamId> moved,
             Clock clock) {
+        this.owner = owner;
         showsOnlyCopied = owner.isAppointed();
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
-        upload = new TierUpload(
-                new TierObjects(store, index, owner, data, clock, figures), sources, moved, clock, pace, figures);
+        objects = new TierObjects(store, index, owner, data, clock, figures);
+        upload = new TierUpload(objects, sources, moved, clock, pace, figures);
     }
 
     /** The size of a stream's copy, with as many of the oldest segments as it takes to free {@code wantedBytes}. Doesn't block. */
@@ -79,6 +83,16 @@ public final class Tier {
         return ArchiveSize.of(segments.bytes(), removable, wantedBytes);
     }
 
+    /** The folders of the streams that have a record, once the tier is listed. */
+    public Set<StreamObjects> recorded() {
+        return objects.records.streams();
+    }
+
+    /** See {@link TierOwner#newestUploaded}; as it was when the tier was listed. */
+    public Position newestAtStart() {
+        return objects.newestUploaded;
+    }
+
     /** The safe mark S. */
     public Position safe(StreamId stream) {
         return index.safeMark(stream);
@@ -86,7 +100,7 @@ public final class Tier {
 
     /** The mark up to which local files may leave: S, once readers can find their events in the tier. */
     public Position readable(StreamId stream) {
-        return index.of(stream).start() == null ? Position.ZERO : safe(stream);
+        return index.of(stream).start() == null || owner.isClaimGone() ? Position.ZERO : safe(stream);
     }
 
     /**

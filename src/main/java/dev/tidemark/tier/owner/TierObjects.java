@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -16,6 +17,7 @@ import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.SegmentPacker;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.TierIndex.Copied;
 import dev.tidemark.tier.segment.Segment;
@@ -31,6 +33,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +73,8 @@ class TierObjects {
     /** The folders of the shared queues that the tier had at the start. */
     private volatile List<String> queues = List.of();
 
+    /** See {@link TierOwner#newestUploaded}; as it was at the start. */
+    volatile Position newestUploaded = Position.ZERO;
     /** The newest segment of each stream, as far as this server has stored or read it. */
     private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
 
@@ -124,7 +129,9 @@ class TierObjects {
         owner.remember();
         Map<StreamObjects, List<Part>> parts = new HashMap<>();
         Map<StreamObjects, Position> pruned = new HashMap<>();
-        for (ObjectStore.Stored object : owner.listForUploads().objects()) {
+        TierListing listing = owner.listForUploads();
+        newestUploaded = owner.newestUploaded(listing);
+        for (ObjectStore.Stored object : listing.objects()) {
             StreamObjects stream = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (stream != null && range != null) {
@@ -242,30 +249,44 @@ class TierObjects {
             throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
-        Position begin = localBegin(archive);
-        if (begin.isAfter(segments.through()) && !segments.isEmpty()) {
+        if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
             // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
             index.put(objects, new Copied(segments, null));
-            return storeFrom(objects, archive, segments, Position.ZERO);
+            return storeFrom(objects, settings, archive, SegmentChain.EMPTY, Position.ZERO);
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
                 && isWrittenAgain(objects, segments.last(), archive, awaited)) {
             Unconfirmed longer = storeFrom(
-                    objects, archive, segments, segments.last().range().after());
+                    objects,
+                    settings,
+                    archive,
+                    segments,
+                    segments.last().range().after());
             if (longer != null) {
                 return longer;
             }
             feet.put(objects, new Foot(segments.last(), 0, 0, true));
         }
-        return storeFrom(objects, archive, segments, segments.through());
+        return storeFrom(objects, settings, archive, segments, segments.through());
     }
 
     /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
     private static boolean expireTogether(Position one, Position other, StreamSettings settings) {
+        return settings.archiveMaxAgeMs() == Units.NONE
+                || spanEnd(one, settings).equals(spanEnd(other, settings));
+    }
+
+    private static Position spanEnd(Position event, StreamSettings settings) {
         long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
-        return settings.archiveMaxAgeMs() == Units.NONE || one.ms() / spanMs == other.ms() / spanMs;
+        return Position.before((event.ms() / spanMs + 1) * spanMs);
+    }
+
+    /** Files that were lost don't count: the tier may have the only copy of their events. */
+    private static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
+        return archive.removed().stream()
+                .anyMatch(gap -> gap.reason() == Gap.Reason.EXPIRED && gap.to().isAfter(copied));
     }
 
     private static Position localBegin(ArchiveReader archive) {
@@ -309,20 +330,32 @@ class TierObjects {
         }
     }
 
-    /** Stores what follows {@code after}; null if that adds nothing to the segments. A simulation, which has no files, overrides this. */
+    /** Stores what follows {@code after}; null if that adds nothing to the segments, or lacks events of one that it would replace. A simulation, which has no files, overrides this. */
     @Nullable
-    Unconfirmed storeFrom(StreamObjects objects, ArchiveReader archive, SegmentChain segments, Position after)
+    Unconfirmed storeFrom(
+            StreamObjects objects,
+            StreamSettings settings,
+            ArchiveReader archive,
+            SegmentChain segments,
+            Position after)
             throws IOException {
         Path file = writer.scratch();
         try {
             ArchiveCopy copy = archive.copy(after);
+            copy.follow(segments.through());
+            if (settings.archiveMaxAgeMs() != Units.NONE) {
+                // A move or an import brings many days at once.
+                FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
+                copy.endAt(first -> files.idsTellTime() ? files.endOfFile(spanEnd(first, settings)) : Position.MAX);
+            }
             SegmentPacker packer = new SegmentPacker(copy, writer.epoch());
             try (OutputStream out = Files.newOutputStream(file)) {
                 for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
                     out.write(piece);
                 }
             }
-            if (!packer.through().isAfter(segments.through())) {
+            boolean replaces = after.isBefore(segments.through());
+            if (!packer.through().isAfter(segments.through()) || (replaces && !copy.hasAllOfEarlier())) {
                 return null;
             }
             StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
@@ -403,7 +436,7 @@ class TierObjects {
         CopiedPages.Start start = null;
         try {
             Segment first = Segment.open(store, segments.first().object());
-            start = CopiedPages.start(SegmentCodec.readBlock(first.packed(0, 1)));
+            start = CopiedPages.start(first.block(0));
         } catch (SegmentCodec.Damaged e) {
             // Readers are told of the damage when they come to it.
         }

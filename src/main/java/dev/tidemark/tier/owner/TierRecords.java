@@ -43,6 +43,10 @@ final class TierRecords {
         }
     }
 
+    Set<StreamObjects> streams() {
+        return Set.copyOf(newest.keySet());
+    }
+
     boolean has(StreamId stream) {
         return newest.containsKey(StreamObjects.of(stream));
     }

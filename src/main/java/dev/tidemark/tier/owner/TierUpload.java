@@ -136,6 +136,9 @@ public final class TierUpload {
             return List.of();
         }
 
+        /** Comes before the tier is claimed, and fails if uploads would mix two histories. */
+        default void checkHistory() throws IOException {}
+
         /** Makes sure that the shared queue tells of a deletion. Otherwise its copy would bring the stream back. */
         default void buryInQueue(StreamId stream) throws IOException {}
 
@@ -214,7 +217,7 @@ public final class TierUpload {
     public void now(Collection<Source> urgent) throws IOException {
         try {
             failures.clear();
-            objects.load();
+            load();
             List<StreamUpload> behind = new ArrayList<>(look(urgent));
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
@@ -229,7 +232,7 @@ public final class TierUpload {
 
     /** Removes the copies of deleted streams, also of those that this server never had. Returns those of which nothing is left. */
     public List<StreamId> remove(Collection<StreamId> deleted) throws IOException {
-        objects.load();
+        load();
         bury(deleted);
         var unused = objects.deletions.turn();
         List<StreamId> removed = deleted.stream()
@@ -292,6 +295,13 @@ public final class TierUpload {
         objects.leave(mark);
     }
 
+    private void load() throws IOException {
+        if (!objects.isLoaded()) {
+            sources.checkHistory();
+            objects.load();
+        }
+    }
+
     private void run(Supplier<Visit> next, boolean everything) {
         if (stopped) {
             return;
@@ -305,7 +315,7 @@ public final class TierUpload {
             noteGone(visit);
             visit.idle.forEach(this::forget);
             visit.present.forEach(this::add);
-            objects.load();
+            load();
             if (!knowsIdle) {
                 sources.lacking().forEach(this::add);
                 knowsIdle = true;
@@ -508,7 +518,7 @@ public final class TierUpload {
                 .filter(stream -> !objects.records.isBeingRemoved(stream) && !buried.contains(stream))
                 .toList();
         if (!fresh.isEmpty()) {
-            objects.load();
+            load();
             for (StreamId stream : fresh) {
                 sources.buryInQueue(stream);
             }

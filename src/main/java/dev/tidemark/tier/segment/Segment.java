@@ -2,8 +2,11 @@ package dev.tidemark.tier.segment;
 
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.segment.SegmentCodec.Block;
 import java.io.IOException;
 import java.util.Arrays;
@@ -100,6 +103,21 @@ public final class Segment {
         return bytes(at(from), (int) length);
     }
 
+    /** The excerpts of one block. */
+    public byte[] block(int block) throws IOException {
+        return own(SegmentCodec.readBlock(packed(block, block + 1)));
+    }
+
+    /** Refuses the excerpts of another stream than the one in this segment's name. */
+    byte[] own(byte[] excerpts) throws SegmentCodec.Damaged {
+        StreamObjects stream = StreamObjects.owning(name);
+        Generation generation = stream == null ? null : stream.generation();
+        if (generation != null && CopiedPages.isForeign(excerpts, generation)) {
+            throw new SegmentCodec.Damaged("it has the events of another stream");
+        }
+        return excerpts;
+    }
+
     public String name() {
         return name;
     }
@@ -134,7 +152,7 @@ public final class Segment {
 
     private boolean mayBeginWith(int block) throws IOException {
         try {
-            return ArchiveRebuild.mayBeginWith(SegmentCodec.readBlock(packed(block, block + 1)));
+            return ArchiveRebuild.mayBeginWith(block(block));
         } catch (SegmentCodec.Damaged e) {
             return false;
         }
@@ -168,7 +186,7 @@ public final class Segment {
                 taker.damaged(e);
             }
             if (excerpts != null) {
-                taker.take(excerpts);
+                taker.take(own(excerpts));
             }
             at = end;
         }

@@ -85,7 +85,7 @@ public final class SegmentCache {
         }
         int from = (int) (segment.at(block) - segment.at(first));
         int to = (int) (segment.at(block + 1) - segment.at(first));
-        return SegmentCodec.readBlock(Arrays.copyOfRange(packed, from, to));
+        return segment.own(SegmentCodec.readBlock(Arrays.copyOfRange(packed, from, to)));
     }
 
     private synchronized byte @Nullable [] packed(Group group) {

@@ -1,9 +1,13 @@
 package dev.tidemark.tier.sync;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.FormatMark;
@@ -12,6 +16,7 @@ import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreTrial;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.Tier;
 import io.vertx.core.Future;
@@ -32,6 +37,10 @@ public final class TierStart {
     private static final int WORKERS = 8;
     /** Longest time for a call on the tier's workers, which wait for another machine. */
     private static final long CALL_HOURS_MAX = 24;
+
+    static final String OLDER_COPY =
+            "the tier has events that this data directory lacks, as after an older copy of the directory."
+                    + " Start on an empty data directory to go on from the tier, or give this one a tier.url of its own";
 
     private TierStart() {}
 
@@ -131,6 +140,37 @@ public final class TierStart {
             }
         } catch (IOException away) {
             LOG.debug("the owner of the tier is looked at before the first upload: {}", away.getMessage());
+        }
+        return data;
+    }
+
+    /**
+     * Refuses an older copy of the data directory that has filled the tier. It would give the same numbers to other events. A tier that is
+     * unreachable refuses nothing.
+     *
+     * @param archived the newest event of the folders
+     */
+    public static DataDirectory unlessOlder(
+            ObjectStore store, DataDirectory data, SharedQueue queue, Position archived) {
+        ReservationFile.Reservation reserved = data.reservation().read();
+        String reservation = data.reservation().text();
+        try {
+            boolean isOlder = !queue.continuesCopy();
+            TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
+            var unused = owner.newest();
+            StopMark mark = owner.newestMark(any -> true);
+            // The mark of our own last stop spares the listing.
+            if (!isOlder
+                    && reserved != null
+                    && (mark == null || !mark.reservation().equals(reservation))) {
+                Position uploaded = owner.newestUploaded(TierListing.of(store));
+                isOlder = uploaded.isAfter(archived) && uploaded.ms() >= reserved.highMs();
+            }
+            if (isOlder) {
+                throw new IllegalStateException("tier.url: " + OLDER_COPY);
+            }
+        } catch (IOException | ArchiveException away) {
+            LOG.debug("the tier is compared with the data directory before the first upload: {}", away.getMessage());
         }
         return data;
     }

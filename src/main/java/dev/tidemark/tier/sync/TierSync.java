@@ -16,6 +16,7 @@ import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreTrial;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierFigures;
@@ -25,6 +26,7 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -100,6 +102,12 @@ public final class TierSync {
         /** The shared queue, if there is one. */
         Optional<TierUpload.Source> sharedQueue();
 
+        /** False if the tier's shared queue has entries that this shard never had. Blocks. */
+        boolean continuesQueue();
+
+        /** The time below which earlier processes on this data directory have given their ids, Unix milliseconds. */
+        long earlierIdsBelowMs();
+
         /** The marks of all streams, given those of the archives that are copied. */
         SafeMark withYoung(SafeMark ofSources);
 
@@ -151,6 +159,11 @@ public final class TierSync {
     /** The visited streams whose events were folded in a hurry. On the worker for uploads. */
     private final Set<LiveStream> hurried = new LinkedHashSet<>();
 
+    /** A cluster's owner has just got its directory from the tier, so only a single server compares the two. */
+    private final boolean isSingle;
+    /** Null until the tier of a single server is listed. */
+    private volatile @Nullable StrayCopies strays;
+
     /** Time of the last beat that reached the tier, or of the start. */
     private volatile long reachedNs;
 
@@ -172,6 +185,7 @@ public final class TierSync {
         this.shard = shard;
         this.clock = clock;
         required = options.required();
+        isSingle = owner == null;
         url = options.url();
         this.store = store;
         tier = new Tier(
@@ -238,6 +252,17 @@ public final class TierSync {
                             !has(folder.getKey(), folder.getValue().watermark()) || shard.isPruned(folder.getKey()))
                     .flatMap(folder -> Stream.ofNullable(shard.wake(folder.getKey())))
                     .flatMap(stream -> shard.sources(stream).stream()));
+        }
+
+        @Override
+        public void checkHistory() throws IOException {
+            try {
+                if (isSingle && !shard.continuesQueue()) {
+                    throw new IOException("nothing is uploaded, because " + TierStart.OLDER_COPY);
+                }
+            } catch (ArchiveException e) {
+                throw new IOException(e.getMessage(), e);
+            }
         }
 
         @Override
@@ -317,7 +342,11 @@ public final class TierSync {
             warning +=
                     "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
         }
-        return lacking.isEmpty() || warning.isEmpty() ? lacking + warning : lacking + "; " + warning;
+        StrayCopies known = strays;
+        boolean isOlder = known != null && tier.newestAtStart().ms() >= Math.max(1, shard.earlierIdsBelowMs());
+        return Stream.of(lacking, warning, isOlder ? TierStart.OLDER_COPY : "", known == null ? "" : known.warning())
+                .filter(one -> !one.isEmpty())
+                .collect(Collectors.joining("; "));
     }
 
     /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
@@ -389,9 +418,28 @@ public final class TierSync {
                     hurried.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
                     tier.upload.now(distinct(hurried.stream().flatMap(stream -> shard.sources(stream).stream())));
                 }
+                if (isSingle && tier.upload.hasClaimed()) {
+                    lookForStrays();
+                }
             }
             return this;
         });
+    }
+
+    private void lookForStrays() {
+        StrayCopies known = strays;
+        if (known == null) {
+            Set<StreamObjects> suspects = new HashSet<>(tier.recorded());
+            sources(shard).forEach(source -> suspects.remove(StreamObjects.of(source.id())));
+            shard.idleFolders().keySet().forEach(stream -> suspects.remove(StreamObjects.of(stream)));
+            known = new StrayCopies(store, data.archive(), suspects, clock);
+            strays = known;
+        }
+        try {
+            known.look();
+        } catch (IOException e) {
+            LOG.debug("the tier's other streams are looked at later: {}", e.getMessage());
+        }
     }
 
     /** Has a bucket tried until nothing is missing. A server that has its data runs in any case, so the findings go to log and health. */

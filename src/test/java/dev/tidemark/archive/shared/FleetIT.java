@@ -89,7 +89,7 @@ class FleetIT {
             assertEquals(1, metric(api, "tidemark_groups"));
             assertTrue(api.get("/metrics").text().contains("{stream=\"watched\"}"));
             assertEquals(STREAMS - 1, metric(api, "tidemark_streams_idle"), "a scrape wakes no stream");
-            assertKeepKeyAndSeam(server);
+            Waiting.await().untilAsserted(() -> assertOnlyTheActiveStreamHasKeys(server));
 
             Command.against(server.url(), "backup", backup.toString()).succeeded();
             WRITTEN.forEach(
@@ -113,7 +113,7 @@ class FleetIT {
         }
     }
 
-    private static void assertKeepKeyAndSeam(ServerProcess server) throws IOException {
+    private static void assertOnlyTheActiveStreamHasKeys(ServerProcess server) throws IOException {
         try (RedisProbe redis =
                 new RedisProbe(UnixDomainSocketAddress.of(server.data().resolve("redis/redis.sock")))) {
             for (String stream : WRITTEN) {
@@ -121,7 +121,9 @@ class FleetIT {
                 for (String key : redis.ask("KEYS", "tidemark:{" + stream + "*")) {
                     types.addAll(redis.ask("TYPE", key));
                 }
-                assertTrue(types.containsAll(List.of("stream", "string")), stream + " has " + types);
+                assertTrue(
+                        stream.equals("watched") ? types.containsAll(List.of("stream", "string")) : types.isEmpty(),
+                        stream + " has " + types);
             }
         }
     }

@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StopMark;
@@ -223,7 +224,12 @@ public final class SimulatedSegments {
 
             @Override
             @Nullable
-            Unconfirmed storeFrom(StreamObjects names, ArchiveReader archive, SegmentChain segments, Position after) {
+            Unconfirmed storeFrom(
+                    StreamObjects names,
+                    StreamSettings settings,
+                    ArchiveReader archive,
+                    SegmentChain segments,
+                    Position after) {
                 if (!archive.watermark().isAfter(segments.through())) {
                     return null;
                 }

@@ -1,0 +1,37 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.store.CleanClose;
+import dev.tidemark.archive.store.Pruning;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Finds the roll files that a closed queue should have, and that were moved away or deleted. Blocks. */
+final class AbsentFiles {
+    private AbsentFiles() {}
+
+    /** Their cycles. The index has a file for each one of the queue, and the marker of a clean stop names the newest. */
+    static NavigableSet<Integer> of(Path entries, Path index) throws IOException {
+        NavigableSet<Integer> expected = cycles(index);
+        for (Path folder : List.of(entries, index)) {
+            Optional.ofNullable(CleanClose.read(folder)).ifPresent(end -> expected.add(end.cycle));
+        }
+        expected.removeAll(cycles(entries));
+        return expected.tailSet(Math.max(0, Math.max(Pruning.noted(entries).cycle, Pruning.noted(index).cycle)), true);
+    }
+
+    /** A file that was put aside counts too: it is damaged, and can't come back. */
+    private static NavigableSet<Integer> cycles(Path folder) throws IOException {
+        NavigableSet<Integer> cycles = new TreeSet<>();
+        for (Path file : Disk.entries(folder)) {
+            cycles.add(RollFiles.HOURLY.cycleOf(
+                    String.valueOf(file.getFileName()).replaceFirst("\\.(damaged|empty)(-\\d+)?$", "")));
+        }
+        return cycles;
+    }
+}

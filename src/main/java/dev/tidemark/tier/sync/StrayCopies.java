@@ -1,0 +1,74 @@
+package dev.tidemark.tier.sync;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The streams that a single server's tier has, and its data directory hasn't. They may have been deleted while the server ran without the
+ * tier. But their folders may also just be missing, so only an operator removes the copies. On the worker for uploads, but for the warning.
+ */
+final class StrayCopies {
+    private static final long LOOK_NS = 60_000_000_000L;
+
+    private final ObjectStore store;
+    private final Path archive;
+    private final Clock clock;
+    private final Deque<StreamObjects> suspects;
+    private long lookAtNs;
+    private volatile String warning = "";
+
+    StrayCopies(ObjectStore store, Path archive, Collection<StreamObjects> suspects, Clock clock) {
+        this.store = store;
+        this.archive = archive;
+        this.clock = clock;
+        this.suspects = suspects.stream()
+                .sorted(Comparator.comparing(StreamObjects::folder))
+                .collect(Collectors.toCollection(ArrayDeque::new));
+        lookAtNs = clock.monotonicNs();
+    }
+
+    /** Empty if no such stream is known. */
+    String warning() {
+        return warning;
+    }
+
+    /** Looks at one suspect, so that uploads don't wait. Blocks. */
+    void look() throws IOException {
+        StreamObjects first = suspects.peek();
+        if (first == null || clock.monotonicNs() - lookAtNs < 0) {
+            return;
+        }
+        lookAtNs = clock.monotonicNs() + LOOK_NS;
+        StreamRecord record = recordIn(first);
+        if (record == null || record.deleted() || Files.exists(Archive.folderOf(archive, record.id()))) {
+            suspects.remove();
+            lookAtNs = clock.monotonicNs();
+            warning = "";
+        } else {
+            warning = "the tier has " + (record.id().name().isHidden() ? "" : "the stream ")
+                    + record.id().name()
+                    + (suspects.size() > 1 ? " and up to " + (suspects.size() - 1) + " more" : "")
+                    + ", which this server hasn't got, and which a start from the tier may bring back; if nobody needs it, remove "
+                    + first.folder() + " from tier.url";
+        }
+    }
+
+    private @Nullable StreamRecord recordIn(StreamObjects stream) throws IOException {
+        List<ObjectStore.Stored> records = store.list(StreamObjects.folderOf(stream.record(0, 0)));
+        return records.isEmpty() ? null : RecordText.parse(StreamObjects.text(store, records.get(records.size() - 1)));
+    }
+}

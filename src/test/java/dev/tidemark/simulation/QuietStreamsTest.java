@@ -1,0 +1,100 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.FakeLiveLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Young streams that nobody uses get their retention and their metrics, as streams with folders do. */
+class QuietStreamsTest {
+    private static final long DAY_MS = 86_400_000;
+    /** Time for an upload, and for a stream to become idle. */
+    private static final long SETTLED_MS = 500_000;
+
+    @TempDir
+    Path work;
+
+    private static void archiveOnTwoDays(ScriptedServer server) throws IOException {
+        server.create("s", Map.of("archive_max_age", "3d"));
+        server.archive("s", "old");
+        server.stop();
+        server.world.time.run(2 * DAY_MS);
+        server.start();
+        server.archive("s", "newest");
+    }
+
+    @Test
+    void prunedEventsLeaveTheTierToo() throws Exception {
+        ScriptedServer.run(work, Map.of("tier.url", ScriptedServer.TIER), server -> {
+            archiveOnTwoDays(server);
+            server.stop();
+            server.world.time.run(38 * DAY_MS);
+            server.start();
+            server.site.run(SETTLED_MS);
+            server.assertWhole("s", "newest");
+            server.stop();
+            server.startFromTier();
+            server.assertWhole("s", "newest");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"none,2KiB", "none,none", "file:///simulated,2KiB"})
+    void aStreamThatEndsWithAGapIsPrunedAndKeepsTheGap(String tier, String youngBytesLater) throws Exception {
+        ScriptedServer.run(work, Map.of("tier.url", tier), server -> {
+            archiveOnTwoDays(server);
+            server.append("s", "lost");
+            server.site.kill(false);
+            server.world.redis.restore(new FakeLiveLog().image());
+            server.start();
+            List<Gap> gaps = server.read("s").gaps();
+            assertEquals(1, gaps.size());
+            server.site.run(SETTLED_MS);
+            server.stop();
+            server.world.time.run(38 * DAY_MS);
+            server.settings.put("archive.young_bytes", youngBytesLater);
+            server.start();
+            server.site.run(SETTLED_MS);
+            server.stop();
+            server.world.redis.restore(new FakeLiveLog().image());
+            server.start();
+            assertEquals(List.of("newest"), server.read("s").events());
+            assertEquals(gaps, server.read("s").gaps());
+        });
+    }
+
+    @Test
+    void aStartWakesTheStreamsThatHaveMetricsOfTheirOwn() throws Exception {
+        ScriptedServer.run(work, Map.of("archive.young_bytes", "auto", "memory.idle_after", "1s"), server -> {
+            for (String stream : List.of("a", "b", "c", "y", "z/1", "z/2")) {
+                server.archive(stream, "x");
+                server.site.run(2_000);
+            }
+            server.site.run(20_000);
+            assertEquals(6, server.figures().idleStreams().getAsInt());
+            assertEquals(
+                    6, server.world.redis.image().keys().size(), "programs may read the keys in an external Redis");
+            server.stop();
+            server.settings.put("metrics.streams", "z/");
+            server.start();
+            server.site.run(20_000);
+            assertEquals(4, server.figures().idleStreams().getAsInt());
+            assertFalse(server.site
+                    .owner
+                    .shard()
+                    .streams()
+                    .find(new StreamName("z/2"))
+                    .isIdle());
+        });
+    }
+}

@@ -1,0 +1,400 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.simulation.machine.DiskImage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The disk and the tier are two copies. Whatever happens to one of them doesn't spoil the other. */
+class SpoiledCopiesTest {
+    /** Time in which streams become idle, and the queue is compacted after a deletion. */
+    private static final long SETTLED_MS = 20_000;
+
+    private static final long DAY_MS = 86_400_000;
+    private static final String QUEUE = StreamName.SHARED_QUEUE.diskName();
+
+    @TempDir
+    Path work;
+
+    private void run(boolean hasTier, String youngBytes, ScriptedServer.Script script) throws Exception {
+        ScriptedServer.run(
+                work,
+                Map.of(
+                        "tier.url",
+                        hasTier ? ScriptedServer.TIER : "none",
+                        "archive.young_bytes",
+                        youngBytes,
+                        "memory.idle_after",
+                        "1s",
+                        "erase_within",
+                        "8s"),
+                script);
+    }
+
+    private static List<String> rollFiles(ScriptedServer server, String folder) throws IOException {
+        return new DiskImage(server.directory())
+                .names().stream()
+                        .filter(name -> name.startsWith("archive/" + folder + "/") && name.endsWith(".cq4"))
+                        .toList();
+    }
+
+    private static Path oldestFile(ScriptedServer server, String folder) throws IOException {
+        return server.directory().resolve(rollFiles(server, folder).get(0));
+    }
+
+    private static void compact(ScriptedServer server) throws IOException {
+        server.archive("passing", "x");
+        server.delete("passing");
+        server.site.run(SETTLED_MS);
+    }
+
+    private static void settleAndStop(ScriptedServer server) throws IOException {
+        server.site.run(SETTLED_MS);
+        server.stop();
+    }
+
+    private static void assertHas(String text, String part) {
+        assertTrue(text.contains(part), "'" + text + "' lacks '" + part + "'");
+    }
+
+    // ---- an older copy of the directory
+
+    /** Leaves a directory and a Redis that lack the second event of {@code both}, and the stream {@code alice}. */
+    private static void goBack(ScriptedServer server) throws IOException {
+        server.archive("both", "first");
+        settleAndStop(server);
+        DiskImage older = new DiskImage(server.directory());
+        FakeLiveLog.Image redis = server.world.redis.image();
+        server.start();
+        server.archive("both", "second");
+        server.archive("alice", "a1", "a2");
+        server.stop();
+        older.putBack(server.directory());
+        server.world.redis.restore(redis);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2KiB", "none"})
+    void aDirectoryThatIsOlderThanItsTierIsRefusedAndLeavesTheTierAlone(String youngBytes) throws Exception {
+        run(true, youngBytes, server -> {
+            goBack(server);
+            Map<String, byte[]> before = new TreeMap<>(server.world.bucket);
+            assertHas(server.site.tryStart(), "tier.url");
+            assertHas(server.site.tryStart(), "tier.url");
+            assertEquals(before, server.world.bucket);
+            server.startFromTier();
+            server.assertWhole("both", "first", "second");
+            server.assertWhole("alice", "a1", "a2");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,false", "10,false", "10,true"})
+    void anOlderQueueThatStartsWhileTheTierIsUnreachableIsNeverUploaded(int folds, boolean compacts) throws Exception {
+        run(true, "2KiB", server -> {
+            goBack(server);
+            Map<String, byte[]> before = new TreeMap<>(server.world.bucket);
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            server.archive("bob", Collections.nCopies(folds, "b").toArray(String[]::new));
+            if (compacts) {
+                compact(server);
+            }
+            server.world.failingRequestsPercent = 0;
+            server.site.run(40_000);
+            assertHas(server.figures().tier().warning(), "tier.url");
+            server.stop();
+            assertHas(server.site.tryStart(), "tier.url");
+            assertEquals(before, server.world.bucket);
+        });
+    }
+
+    @Test
+    void anOlderFolderThatStartsWhileTheTierIsUnreachableReplacesNoSegment() throws Exception {
+        run(true, "none", server -> {
+            goBack(server);
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            server.archive("both", "third");
+            server.world.failingRequestsPercent = 0;
+            server.site.run(40_000);
+            assertHas(server.figures().tier().warning(), "older copy");
+            server.stop();
+            server.startFromTier();
+            assertEquals(
+                    List.of("first", "second", "third"), server.read("both").events());
+        });
+    }
+
+    // ---- bytes of another stream
+
+    @Test
+    void aQueueFileOfAnotherHistoryGivesNoStreamAnothersEvents() throws Exception {
+        run(false, "2KiB", server -> {
+            server.archive("both", "first");
+            settleAndStop(server);
+            DiskImage common = new DiskImage(server.directory());
+            server.start();
+            server.archive("alice", "a1", "a2");
+            settleAndStop(server);
+            DiskImage withAlice = new DiskImage(server.directory());
+            common.putBack(server.directory());
+            server.start();
+            server.archive("bob", "b1", "b2");
+            settleAndStop(server);
+            withAlice.putBack(server.directory(), rollFiles(server, QUEUE).get(0));
+            server.start();
+            compact(server);
+            assertEquals(List.of(), server.read("bob").events());
+            assertNotEquals(List.of(), server.read("bob").gaps());
+        });
+    }
+
+    @Test
+    void aSegmentOfAnotherStreamIsAGap() throws Exception {
+        run(true, "none", server -> {
+            server.archive("alice", "a1", "a2");
+            server.archive("bob", "b1", "b2");
+            server.stop();
+            List<String> segments = server.world.bucket.keySet().stream()
+                    .filter(name -> name.endsWith(".seg"))
+                    .toList();
+            assertEquals(2, segments.size());
+            server.world.bucket.put(segments.get(1), server.world.bucket.get(segments.get(0)));
+            server.startFromTier();
+            assertEquals(List.of(), server.read("bob").events());
+            assertNotEquals(List.of(), server.read("bob").gaps());
+        });
+    }
+
+    // ---- damage
+
+    @ParameterizedTest
+    @ValueSource(strings = {"the-oldest", "the-newest"})
+    void aDamagedEntryComesFromTheTierAndACompactionMendsTheDisk(String event) throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "the-oldest", "the-newest");
+            settleAndStop(server);
+            assertTrue(DiskImage.damage(oldestFile(server, QUEUE), event));
+            server.start();
+            compact(server);
+            server.stop();
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            server.assertWhole("s", "the-oldest", "the-newest");
+            server.site.kill(false);
+            server.world.failingRequestsPercent = 0;
+            server.startFromTier();
+            server.assertWhole("s", "the-oldest", "the-newest");
+        });
+    }
+
+    @Test
+    void aDamagedEntryIsNotWrittenOffWhileTheTierIsUnreachable() throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "the-damaged");
+            server.archive("other", "x");
+            settleAndStop(server);
+            assertTrue(DiskImage.damage(oldestFile(server, QUEUE), "the-damaged"));
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            compact(server);
+            assertEquals(
+                    Problem.Kind.UNAVAILABLE,
+                    assertThrows(Problem.class, () -> server.read("s")).kind());
+            server.assertWhole("other", "x");
+            server.world.failingRequestsPercent = 0;
+            server.site.run(SETTLED_MS);
+            server.assertWhole("s", "the-damaged");
+        });
+    }
+
+    @Test
+    void aBodyThatIsDamagedBeforeItsUploadComesFromTheEntriesThatItJoined() throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "the-damaged");
+            settleAndStop(server);
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            compact(server);
+            server.site.kill(false);
+            assertTrue(DiskImage.damage(
+                    server.directory().resolve(rollFiles(server, QUEUE).get(1)), "the-damaged"));
+            server.world.failingRequestsPercent = 0;
+            server.start();
+            compact(server);
+            server.stop();
+            server.startFromTier();
+            server.assertWhole("s", "the-damaged");
+        });
+    }
+
+    @Test
+    void healthKeepsWarningAfterACompactionHasRemovedTheDamagedFile() throws Exception {
+        run(false, "2KiB", server -> {
+            server.archive("s", "the-damaged", "last");
+            settleAndStop(server);
+            assertTrue(DiskImage.damage(oldestFile(server, QUEUE), "the-damaged"));
+            server.start();
+            compact(server);
+            server.stop();
+            server.start();
+            server.site.run(SETTLED_MS);
+            assertEquals(List.of("last"), server.read("s").events());
+            assertHas(server.figures().archive().troubles().asideWarning(), "remove the file");
+        });
+    }
+
+    @Test
+    void aDamagedFolderReplacesNoSegment() throws Exception {
+        run(true, "none", server -> {
+            server.archive("s", "first", "the-damaged", "third");
+            settleAndStop(server);
+            assertTrue(DiskImage.damage(oldestFile(server, "s"), "the-damaged"));
+            server.start();
+            server.archive("s", "fourth");
+            server.stop();
+            server.startFromTier();
+            assertEquals(
+                    List.of("first", "the-damaged", "third", "fourth"),
+                    server.read("s").events());
+        });
+    }
+
+    // ---- missing files
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theTierKeepsItsPartOfAMissingFileAndNamesTheRest(boolean hasNewerFile) throws Exception {
+        run(true, "none", server -> {
+            server.archive("s", "uploaded");
+            server.stop();
+            server.world.failingRequestsPercent = 100;
+            server.start();
+            server.archive("s", "only on the disk");
+            Position lost = server.read("s").byId().lastKey();
+            settleAndStop(server);
+            server.world.time.run(DAY_MS);
+            if (hasNewerFile) {
+                server.start();
+                server.archive("s", "next day");
+                settleAndStop(server);
+            }
+            Files.delete(oldestFile(server, "s"));
+            server.world.failingRequestsPercent = 0;
+            server.start();
+            server.archive("s", "later", "last");
+            server.stop();
+            server.startFromTier();
+            ScriptedServer.Read read = server.read("s");
+            assertTrue(read.events().containsAll(List.of("uploaded", "later", "last")), read::toString);
+            assertTrue(History.liesIn(read.gaps(), lost), read::toString);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMissingFileOfTheQueueRefusesTheStartUntilItIsBack(boolean indexToo) throws Exception {
+        run(false, "2KiB", server -> {
+            server.archive("s", "one");
+            settleAndStop(server);
+            DiskImage whole = new DiskImage(server.directory());
+            String file = rollFiles(server, QUEUE).get(0);
+            Files.delete(server.directory().resolve(file));
+            if (indexToo) {
+                Files.delete(oldestFile(server, StreamName.SHARED_INDEX.diskName()));
+            }
+            assertHas(server.site.tryStart(), file);
+            assertHas(server.site.tryStart(), file);
+            whole.putBack(server.directory(), file);
+            server.start();
+            server.assertWhole("s", "one");
+        });
+    }
+
+    @Test
+    void aMissingFileOfTheQueueCanBeGivenUp() throws Exception {
+        run(false, "2KiB", server -> {
+            server.archive("s", "one");
+            settleAndStop(server);
+            Files.delete(oldestFile(server, QUEUE));
+            assertHas(server.site.tryStart(), "needs-shared-queue");
+            Files.delete(server.directory().resolve("needs-shared-queue"));
+            server.start();
+            settleAndStop(server);
+            server.start();
+            assertNotEquals(List.of(), server.read("s").gaps());
+        });
+    }
+
+    @Test
+    void aMissingFileOfTheQueueComesFromTheTier() throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "one", "two");
+            settleAndStop(server);
+            Files.delete(oldestFile(server, QUEUE));
+            server.start();
+            server.archive("s", "three");
+            server.assertWhole("s", "one", "two", "three");
+            settleAndStop(server);
+            server.startFromTier();
+            server.assertWhole("s", "one", "two", "three");
+        });
+    }
+
+    // ---- a tier that differs from the disk
+
+    @Test
+    void healthNamesTheCopyOfAStreamThatWasDeletedWithoutTheTier() throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("deleted", "x".repeat(10_000));
+            server.archive("kept", "x".repeat(10_000));
+            server.stop();
+            server.settings.put("tier.url", "none");
+            server.start();
+            server.delete("deleted");
+            settleAndStop(server);
+            server.settings.put("tier.url", ScriptedServer.TIER);
+            server.start();
+            server.site.run(SETTLED_MS);
+            assertHas(server.figures().tier().warning(), "s/deleted/");
+            server.world.bucket.subMap("s/deleted/", "s/deleted0").clear();
+            server.site.run(70_000);
+            assertEquals("", server.figures().tier().warning());
+        });
+    }
+
+    @Test
+    void healthWarnsOfAnEmptiedTierAndARestartFillsItAgain() throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "one");
+            server.site.run(SETTLED_MS);
+            server.world.bucket.clear();
+            server.site.run(70_000);
+            assertHas(server.figures().tier().warning(), "the tier is empty");
+            server.stop();
+            server.start();
+            server.stop();
+            server.startFromTier();
+            server.assertWhole("s", "one");
+        });
+    }
+}
