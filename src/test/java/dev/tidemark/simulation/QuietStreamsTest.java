@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StreamName;
@@ -66,10 +67,15 @@ class QuietStreamsTest {
             server.start();
             server.site.run(SETTLED_MS);
             server.stop();
-            server.world.redis.restore(new FakeLiveLog().image());
             server.start();
             assertEquals(List.of("newest"), server.read("s").events());
             assertEquals(gaps, server.read("s").gaps());
+
+            // A second loss of Redis may widen the gap, and must not hide it.
+            server.stop();
+            server.world.redis.restore(new FakeLiveLog().image());
+            server.start();
+            assertTrue(History.liesIn(server.read("s").gaps(), gaps.get(0).to()));
         });
     }
 

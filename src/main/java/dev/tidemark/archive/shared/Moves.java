@@ -8,6 +8,7 @@ import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Chunk;
@@ -140,26 +141,34 @@ final class Moves {
                 ? folder.totals().cycle
                 : summary.end().firstCycle();
         // A journal is cut each hour, and its outdated records do no harm.
-        if (oldest >= summary.end().lastCycle()
-                || !summary.isCertain()
-                || id.name().isJournal()) {
+        if (oldest >= summary.end().lastCycle() || id.name().isJournal()) {
             return Position.MAX;
         }
-        Position oldestEnds =
-                RollFiles.of(queue.rows.record(row.head()).fixed().roll()).last(oldest);
+        StreamRecord record = queue.rows.record(row.head());
+        Position oldestEnds = RollFiles.of(record.fixed().roll()).last(oldest);
         long bytes = summary.parts().bytes() + (folder == null ? 0 : folder.bytes());
-        if (!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) {
+        if ((!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) || hasUnstoredLoss(summary, record)) {
             return oldestEnds;
         }
-        Runnable move = queue.writesPieces() && queue.host().isPlain(id)
-                ? () -> move(row)
-                : () -> leave(row, new byte[0], UnaryOperator.identity());
+        Runnable move =
+                summary.isCertain() && queue.writesPieces() && queue.host().isPlain(id)
+                        ? () -> move(row)
+                        : () -> leave(row, new byte[0], UnaryOperator.identity());
         if (folder != null && hasFile) {
             folder.makingRoom(move);
         } else {
             move.run();
         }
         return Position.MAX;
+    }
+
+    /** True if only the row tells of a loss at the stream's end. The next opening puts that into the record, which a folder has too. */
+    private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
+        StoredLoss stored = record.loss(0);
+        return !summary.isCertain()
+                && (summary.provenOrdinal() > 0
+                        || stored == null
+                        || stored.through().isBefore(summary.provenThrough()));
     }
 
     private ArchiveParts parts(Row row) {
