@@ -213,7 +213,8 @@ public final class Archive implements AutoCloseable {
             throw new ArchiveException(
                     ArchiveException.Kind.IO,
                     "the folder of " + id + " " + ABSENT
-                            + "; put it back and restart the server, or delete the stream to give it up");
+                            + "; put it back and restart the server, or delete the stream to give it up,"
+                            + " which also erases its copy in object storage");
         }
         directory.check();
     }

@@ -216,7 +216,13 @@ public final class BackupCheck {
             throws IOException {
         long before = start == null ? 0 : start.eventsBefore();
         long missing = start == null ? 0 : archived(segments, events + before) - before - events;
-        if (missing == 0) {
+        // The copy keeps events that the archive has lost since, and no longer counts.
+        if (missing == 0
+                || (missing < 0
+                        && -missing
+                                <= ArchiveCopy.lost(
+                                        Segment.open(store, segments.last().object())
+                                                .end()))) {
             return List.of();
         }
         return List.of(missing > 0 ? missing + " events are missing" : -missing + " events are there more than once");

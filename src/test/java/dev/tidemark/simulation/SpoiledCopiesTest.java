@@ -10,9 +10,12 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
+import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -307,6 +310,24 @@ class SpoiledCopiesTest {
             ScriptedServer.Read read = server.read("s");
             assertTrue(read.events().containsAll(List.of("uploaded", "later", "last")), read::toString);
             assertTrue(History.liesIn(read.gaps(), lost), read::toString);
+        });
+    }
+
+    @Test
+    void eventsThatOnlyTheTierStillHasAreNoDamageThere() throws Exception {
+        run(true, "none", server -> {
+            server.archive("s", "one", "two");
+            settleAndStop(server);
+            Files.delete(oldestFile(server, "s"));
+            server.start();
+            server.archive("s", "three");
+            server.stop();
+            MemoryStore tier = new MemoryStore();
+            tier.objects.putAll(server.world.bucket);
+            List<BackupCheck.Checked> checked = new ArrayList<>();
+            assertEquals(1, new BackupCheck(tier).run(null, checked::add));
+            assertEquals(3, checked.get(0).events());
+            assertEquals(List.of(), checked.get(0).damage());
         });
     }
 
