@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
+import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.CallerContext;
@@ -165,10 +166,13 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     @Override
     public Future<Position> seal(LiveStream stream) {
         return stream.open()
-                .compose(opened -> callAll(
-                        stream,
-                        (keeper, stripe) -> Future.succeededFuture(
-                                keeper.stripe((KeeperStream) stream, stripe).seal())))
+                .compose(opened -> callAll(stream, (keeper, stripe) -> {
+                    // The stream may have become idle on the way here.
+                    StripeOwner owner = keeper.stripe((KeeperStream) stream, stripe);
+                    return stream.snapshot(stripe).isOpen()
+                            ? Future.succeededFuture(owner.seal())
+                            : owner.open().map(again -> owner.seal());
+                }))
                 .map(frontiers -> frontiers.stream().reduce(Position.MAX, Position::min));
     }
 

@@ -80,6 +80,18 @@ class QuietStreamsTest {
     }
 
     @Test
+    void aFoldThatMeetsTheMomentInWhichItsStreamBecomesIdleSucceeds() throws Exception {
+        ScriptedServer.run(work, Map.of("memory.idle_after", "1s"), server -> {
+            server.archive("s", "one");
+            // A fold is no use, so the stream becomes idle again and again.
+            for (long endMs = server.world.time.elapsedMs() + 300_000; server.world.time.elapsedMs() < endMs; ) {
+                server.fold("s");
+            }
+            server.assertWhole("s", "one");
+        });
+    }
+
+    @Test
     void aStartWakesTheStreamsThatHaveMetricsOfTheirOwn() throws Exception {
         ScriptedServer.run(work, Map.of("archive.young_bytes", "auto", "memory.idle_after", "1s"), server -> {
             for (String stream : List.of("a", "b", "c", "y", "z/1", "z/2")) {
