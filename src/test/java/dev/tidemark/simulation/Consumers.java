@@ -50,14 +50,6 @@ record Consumers(World world, Site site, Model model) {
         return work(stream, group, 1 + world.random.nextInt(6), world.oneIn(4) ? 2_000 : 0, verb);
     }
 
-    /** Takes events of a stream's first group, and acknowledges none. */
-    void hold(History stream) {
-        stream.groups.values().stream()
-                .filter(group -> group.exists)
-                .limit(1)
-                .forEach(group -> site.owner.await("a take", work(stream, group, 20, 0, Settle.Verb.EXTEND)));
-    }
-
     private Future<?> create(History stream, GroupHistory group) {
         Map<String, Object> settings = new TreeMap<>(
                 Map.of("ack_wait", "1s", "max_deliveries", "none", "on_gap", group.stopsAtGap ? "stop" : "continue"));

@@ -1,5 +1,8 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,23 +20,19 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.MemoryStore;
 import io.vertx.core.Future;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Work that an earlier attempt has begun ends after a later attempt, and must not touch that. */
 class DelayedWorkTest {
     private static final StreamId SPREAD = new StreamId(StreamKind.PLAIN.stream, new Generation(77));
-
-    @TempDir
-    Path work;
 
     /** Lets member 1 follow a head in that state. False if that has failed. */
     private static boolean conform(ShardScene scene, Membership.State state) {
@@ -60,7 +59,7 @@ class DelayedWorkTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aMemberOutlivesTheFailureOfItsFirstCreation(boolean wasExecuted) throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             if (wasExecuted) {
                 scene.world.redis.executeThenUnknown(FakeLiveLog.Command.CREATE_STREAM);
             } else {
@@ -81,7 +80,7 @@ class DelayedWorkTest {
 
     @Test
     void aMemberWhoseCreationHadNoResponseEndsWithItsHead() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             scene.world.redis.executeThenUnknown(FakeLiveLog.Command.CREATE_STREAM);
             var unused = conform(scene, Membership.State.CREATING);
             assertTrue(conform(scene, Membership.State.DELETING));
@@ -95,7 +94,7 @@ class DelayedWorkTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 9})
     void aLateSegmentHidesNoEventOfASuccessor(int ownersBetween) throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "none", work, scene -> {
+        play(CLUSTER, FOLDERS, scene -> {
             History stream = scene.create(StreamKind.QUIET);
             History other = scene.create(StreamKind.PLAIN);
             Map<String, byte[]> folder = scene.world.bucket.subMap("s/quiet/", "s/quiet0");
@@ -109,10 +108,7 @@ class DelayedWorkTest {
                 scene.append(other);
             }
             scene.site.kill(false);
-            Map<String, byte[]> late = new TreeMap<>(folder);
-            late.keySet().removeIf(name -> before.contains(name) || !name.endsWith(".seg"));
-            assertEquals(1, late.size());
-            folder.keySet().removeAll(late.keySet());
+            Map<String, byte[]> late = delayNewSegment(scene, before);
 
             scene.site.start();
             scene.await(scene.writers.flood(stream));
@@ -134,5 +130,41 @@ class DelayedWorkTest {
             assertEquals(1, gaps.size());
             assertEquals(gaps.get(0).from(), scene.gaps(stream.kind).get(0).from());
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 3})
+    void anUploadThatArrivesAfterItsEventsWereAnnouncedAsLostNeverCounts(int ownersBetween) throws Exception {
+        play(CLUSTER, FOLDERS, scene -> {
+            History stream = scene.create(StreamKind.QUIET);
+            List<String> before = List.copyOf(scene.world.bucket.keySet());
+            scene.await(scene.writers.flood(stream));
+            scene.fold("quiet");
+            scene.kill();
+            Map<String, byte[]> late = delayNewSegment(scene, before);
+            scene.emptyRedis();
+            scene.start();
+            // More events than a start loads, so the fold must find them in Redis.
+            scene.await(scene.writers.flood(stream));
+            for (int i = 0; i < ownersBetween; i++) {
+                scene.killAndStart();
+            }
+            scene.kill();
+            scene.world.bucket.putAll(late);
+            scene.start();
+            scene.run(30_000);
+            scene.append(stream);
+            scene.await(scene.writers.fold(stream));
+            scene.checkWhole(stream);
+            assertTrue(Collections.disjoint(scene.world.bucket.keySet(), late.keySet()), "the late segment is deleted");
+        });
+    }
+
+    private static Map<String, byte[]> delayNewSegment(ShardScene scene, List<String> before) {
+        Map<String, byte[]> late = new TreeMap<>(scene.objects("s/quiet/"));
+        late.keySet().removeIf(name -> before.contains(name) || !name.endsWith(".seg"));
+        assertEquals(1, late.size());
+        scene.world.bucket.keySet().removeAll(late.keySet());
+        return late;
     }
 }

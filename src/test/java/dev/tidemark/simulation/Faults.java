@@ -1,28 +1,22 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.event.id.StripeId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
-import dev.tidemark.tier.owner.Tier;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The faults of a run.
  *
  * <ul>
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
- * <li>Its machine loses power, or its disk once the tier knows of the start. One of the newest entries of the shared queue is damaged.
- * <li>Redis is unreachable or full; connections break, and their commands arrive late or never, also the ends of streams alone.
+ * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged, or its index lost.
+ * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
- * <li>Others remove records of groups from Redis while the owner is down.
- * <li>The tier fails all requests or some, or an empty one takes its place. The disk is full, or forces fail. The clock jumps.
+ * <li>The tier fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
  * </ul>
  */
 final class Faults {
@@ -46,7 +40,7 @@ final class Faults {
 
     /** Begins a fault that the owner lives through, or dies of later. */
     void disturb() {
-        switch (world.random.nextInt(10)) {
+        switch (world.random.nextInt(13)) {
             case 0, 1 -> redisOutage(world.random.nextInt(5_000));
             case 2 -> breakConnections();
             case 3 ->
@@ -76,6 +70,25 @@ final class Faults {
                         () -> world.failingForcesPercent = 0);
             case 7 -> stepClock();
             case 8 -> site.owner.machine.killAfterWrites(world.random.nextInt(8));
+            case 9 ->
+                redisFault(
+                        "Redis responds late",
+                        world.random.nextInt(1_000),
+                        () -> world.redis.holdReplies(FakeLiveLog.Command.APPEND),
+                        world.redis::deliver);
+            case 10 ->
+                redisFault(
+                        "the writes of ends are lost",
+                        world.random.nextInt(5_000),
+                        () -> world.redisReports.losesEnds = true,
+                        () -> world.redisReports.losesEnds = false);
+            case 11 ->
+                during(
+                        "the tier refuses some writes",
+                        world.random.nextInt(10_000),
+                        () -> world.refusedWrites =
+                                world.oneOf(List.of("put s/.*json", "put s/.*seg", "put s/!.*", "put deleted/.*")),
+                        () -> world.refusedWrites = "");
             default -> loseRedis();
         }
     }
@@ -101,7 +114,7 @@ final class Faults {
         return world.time.elapsedMs() > redisTroubledUntilMs;
     }
 
-    void redisOutage(long ms) {
+    private void redisOutage(long ms) {
         long nowMs = site.owner.machine.clock().wallMs();
         redisFault(
                 "Redis is unreachable",
@@ -207,41 +220,14 @@ final class Faults {
         startAgain();
     }
 
-    /** Kills the owner just after a stream has left Redis, and damages the newest entry of the shared queue. */
-    void dieAfterARest() throws IOException {
-        world.runUntil("rest", 12_000);
-        world.time.run(20);
-        site.kill(false);
-        damageQueue(0);
-        site.start();
-    }
-
-    /** Kills a quiet owner, and damages an entry of the shared queue that others follow. */
-    void dieWithDamage() throws IOException {
-        site.run(2_000);
-        site.kill(false);
-        damageQueue(1 + world.random.nextInt(8));
-        site.start();
-    }
-
-    /** Loses the ends that some work makes the owner write. Then kills the owner, and lets the next one start without the tier. */
-    void dieWithoutEnds(Runnable work) throws IOException {
-        world.note("the writes of ends are lost");
-        site.trouble(3_000);
-        world.redisReports.losesEnds = true;
-        work.run();
-        site.run(2_000);
-        site.kill(false);
-        world.redisReports.losesEnds = false;
-        tierOutage(100);
-        site.start();
-    }
-
-    /** @param newer number of events that follow the damaged one */
-    private void damageQueue(int newer) throws IOException {
-        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueue("third", newer)) {
+    private void damageQueue() throws IOException {
+        if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueue("third", 0)) {
             world.note("an entry of the shared queue is damaged");
             model.damageYoungStreams();
+        } else if (plan.loss() == Plan.Loss.NOTHING && !plan.inCluster() && world.oneIn(8)) {
+            world.note("the index of the shared queue is lost");
+            Disk.deleteTree(
+                    site.owner.machine.remains().resolve("archive").resolve(StreamName.SHARED_INDEX.diskName()));
         }
     }
 
@@ -254,75 +240,6 @@ final class Faults {
             site.kill(false);
             site.start();
         }
-    }
-
-    /** Lets a server find a loss that no event follows, and stop in order. The next one must still know the loss, whatever Redis has. */
-    void stopAfterALoss(Runnable reads) throws IOException {
-        site.kill(true);
-        loseRedis();
-        site.start();
-        reads.run();
-        site.stop(true);
-        loseRedis();
-        site.start();
-    }
-
-    /** Loses Redis after a stop that couldn't fold. */
-    void loseAfterAFailedStop() throws IOException {
-        world.note("a stop on a full disk");
-        site.trouble(0);
-        world.freeBytes = 20L << 20;
-        site.stop(true);
-        world.freeBytes = World.ROOMY_BYTES;
-        loseRedis();
-        site.start();
-    }
-
-    /** Lets the machine stop, which may take the newest acknowledgements. Loses Redis after a stop that couldn't ask for those. */
-    void loseAfterAStopWithoutRedis() throws IOException {
-        site.kill(true);
-        site.start();
-        world.note("a stop without Redis");
-        site.trouble(0);
-        world.redis.away();
-        site.stop(false);
-        world.redis.back();
-        loseRedis();
-        site.start();
-    }
-
-    /** Kills the owner, and removes from each journal the record between two rounds of work. */
-    void loseRecordsOfGroups(Runnable work) throws IOException {
-        work.run();
-        Map<StripeId, Position> records = new HashMap<>();
-        for (StripeId key : world.redis.image().keys().keySet()) {
-            if (key.stream().name().isJournal()) {
-                world.redis.events(key).forEach(record -> records.put(key, record.entry()));
-            }
-        }
-        work.run();
-        site.kill(false);
-        world.note("others remove records of groups");
-        records.forEach(world.redis::removeByOthers);
-        model.all().forEach(stream -> stream.groups.values().forEach(GroupHistory::doubt));
-        site.start();
-    }
-
-    /** Lets the next server start with an empty tier, unless only the old one has some events. */
-    void replaceTier() throws IOException {
-        site.kill(false);
-        if (!Files.exists(site.owner.machine.remains().resolve(Tier.NEEDED))) {
-            world.note("a new tier");
-            world.bucket.clear();
-            model.loseTier();
-        }
-        site.start();
-    }
-
-    void dieWithMachine() throws IOException {
-        site.kill(true);
-        loseMachine();
-        site.start();
     }
 
     private void loseMachine() throws IOException {
@@ -338,7 +255,8 @@ final class Faults {
             world.note("hours pass");
             world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
         }
-        damageQueue(0);
+        damageQueue();
+        world.trace(world.redis.packs.choose(world.random));
         if (wasDoubted) {
             site.doubtedUntilMs = Long.MAX_VALUE;
         }

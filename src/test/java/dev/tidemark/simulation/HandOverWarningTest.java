@@ -1,21 +1,19 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A hand-over fails, and its node warns, only if the tier lacks events that Redis has lost. */
 class HandOverWarningTest {
-    @TempDir
-    Path work;
 
     @ParameterizedTest
     @CsvSource({"finish,true", "event after a gap,true", "loss,false"})
     void onlyALossFailsAHandOverWithoutTheTier(String before, boolean isInOrder) throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             History stream = scene.create(before.equals("finish") ? StreamKind.FINISHING : StreamKind.QUIET);
             if (before.equals("event after a gap")) {
                 scene.site.kill(false);

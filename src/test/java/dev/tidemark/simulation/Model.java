@@ -192,14 +192,6 @@ final class Model {
                         .forEach(event -> event.isForgotten |= event.mayBeLost && event.attemptsUnderWay > 0));
     }
 
-    void loseTier() {
-        for (History stream : all()) {
-            stream.copied = Position.ZERO;
-            stream.isCreationCopied = false;
-            stream.copiedSetting = 0;
-        }
-    }
-
     void damageYoungStreams() {
         losses++;
         for (History stream : all()) {

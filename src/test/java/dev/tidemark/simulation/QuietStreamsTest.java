@@ -1,18 +1,19 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,10 +23,7 @@ class QuietStreamsTest {
     /** Time for an upload, and for a stream to become idle. */
     private static final long SETTLED_MS = 500_000;
 
-    @TempDir
-    Path work;
-
-    private static void archiveOnTwoDays(ScriptedServer server) throws IOException {
+    private static void archiveOnTwoDays(ShardScene server) throws IOException {
         server.create("s", Map.of("archive_max_age", "3d"));
         server.archive("s", "old");
         server.stop();
@@ -36,7 +34,7 @@ class QuietStreamsTest {
 
     @Test
     void prunedEventsLeaveTheTierToo() throws Exception {
-        ScriptedServer.run(work, Map.of("tier.url", ScriptedServer.TIER), server -> {
+        play(SERVER_WITH_TIER, "archive.young_bytes=2KiB", server -> {
             archiveOnTwoDays(server);
             server.stop();
             server.world.time.run(38 * DAY_MS);
@@ -52,7 +50,7 @@ class QuietStreamsTest {
     @ParameterizedTest
     @CsvSource({"none,2KiB", "none,none", "file:///simulated,2KiB"})
     void aStreamThatEndsWithAGapIsPrunedAndKeepsTheGap(String tier, String youngBytesLater) throws Exception {
-        ScriptedServer.run(work, Map.of("tier.url", tier), server -> {
+        play(SERVER, "archive.young_bytes=2KiB tier.url=" + tier, server -> {
             archiveOnTwoDays(server);
             server.append("s", "lost");
             server.site.kill(false);
@@ -66,8 +64,7 @@ class QuietStreamsTest {
             server.settings.put("archive.young_bytes", youngBytesLater);
             server.start();
             server.site.run(SETTLED_MS);
-            server.stop();
-            server.start();
+            server.stopAndStart();
             assertEquals(List.of("newest"), server.read("s").events());
             assertEquals(gaps, server.read("s").gaps());
 
@@ -81,7 +78,7 @@ class QuietStreamsTest {
 
     @Test
     void aFoldThatMeetsTheMomentInWhichItsStreamBecomesIdleSucceeds() throws Exception {
-        ScriptedServer.run(work, Map.of("memory.idle_after", "1s"), server -> {
+        play(SERVER, YOUNG, server -> {
             server.archive("s", "one");
             // A fold is no use, so the stream becomes idle again and again.
             for (long endMs = server.world.time.elapsedMs() + 300_000; server.world.time.elapsedMs() < endMs; ) {
@@ -93,7 +90,7 @@ class QuietStreamsTest {
 
     @Test
     void aStartWakesTheStreamsThatHaveMetricsOfTheirOwn() throws Exception {
-        ScriptedServer.run(work, Map.of("archive.young_bytes", "auto", "memory.idle_after", "1s"), server -> {
+        play(SERVER, "memory.idle_after=1s", server -> {
             for (String stream : List.of("a", "b", "c", "y", "z/1", "z/2")) {
                 server.archive(stream, "x");
                 server.site.run(2_000);
@@ -107,12 +104,7 @@ class QuietStreamsTest {
             server.start();
             server.site.run(20_000);
             assertEquals(4, server.figures().idleStreams().getAsInt());
-            assertFalse(server.site
-                    .owner
-                    .shard()
-                    .streams()
-                    .find(new StreamName("z/2"))
-                    .isIdle());
+            assertFalse(server.kept("z/2").isIdle());
         });
     }
 }

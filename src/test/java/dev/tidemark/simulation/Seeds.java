@@ -30,11 +30,18 @@ public final class Seeds {
 
     private Seeds() {}
 
-    static Result run(long seed) throws IOException, InterruptedException {
+    static World newWorld(long seed) {
+        return new World(seed, TRACES ? System.out::println : line -> {});
+    }
+
+    static Path newDirectory() throws IOException {
         boolean fitsMemory = Files.isWritable(IN_MEMORY) && Disk.REAL.usableBytes(IN_MEMORY) > 1 << 30;
-        Path work =
-                fitsMemory ? Files.createTempDirectory(IN_MEMORY, "tidemark") : Files.createTempDirectory("tidemark");
-        World world = new World(seed, TRACES ? System.out::println : line -> {});
+        return fitsMemory ? Files.createTempDirectory(IN_MEMORY, "tidemark") : Files.createTempDirectory("tidemark");
+    }
+
+    static Result run(long seed) throws IOException, InterruptedException {
+        Path work = newDirectory();
+        World world = newWorld(seed);
         Logger log = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = log.getLevel();
         log.setLevel(TRACES ? level : Level.OFF);

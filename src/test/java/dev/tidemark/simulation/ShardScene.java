@@ -1,73 +1,173 @@
 package dev.tidemark.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
-import dev.tidemark.read.ReadRequest;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
-/** The simulated shard with default lags, for a test that chooses each step. The {@link Model} checks each read. */
-final class ShardScene {
+/**
+ * The simulated shard, for a script: a test that chooses each step and each fault. The seed only orders the tasks, so a script holds with any.
+ * Lags are the defaults, unless the script sets others.
+ */
+final class ShardScene extends ScriptedClient {
+    static final String TIER = "file:///simulated";
+    /** Streams begin in the shared queue, and are soon idle. */
+    static final String YOUNG = "archive.young_bytes=2KiB memory.idle_after=1s";
+
+    static final String FOLDERS = "archive.young_bytes=none";
+
     interface Script {
         void run(ShardScene scene) throws IOException;
     }
 
-    final World world = new World(1, line -> {});
-    final Site site;
     final Model model;
     final Writers writers;
+    /** The settings of the next start. */
+    final Map<String, String> settings;
 
-    private ShardScene(Plan plan, Path work) {
-        site = new Site(world, plan, work);
+    private final Plan plan;
+
+    private ShardScene(World world, Plan plan, Path work) {
+        super(world, new Site(world, plan, work));
+        this.plan = plan;
+        settings = plan.settings();
         model = new Model(world, plan, site);
         writers = new Writers(world, site, model);
         writers.mayAwaitArchive = false;
+        site.killsStarts = false;
     }
 
-    /** @param youngBytes the value of {@code archive.young_bytes} */
-    static void play(Plan.Kind kind, String youngBytes, Path work, Script script) throws Exception {
-        Map<String, String> settings = new TreeMap<>(Map.of("archive.young_bytes", youngBytes));
-        if (kind != Plan.Kind.SERVER) {
-            settings.put("tier.url", "file:///simulated");
-        }
-        if (kind == Plan.Kind.CLUSTER) {
-            settings.put("cluster.shards", "1");
-        }
-        ShardScene scene = new ShardScene(
-                new Plan(
-                        kind,
-                        Plan.Loss.EVERYTHING,
-                        true,
-                        !youngBytes.equals("none"),
-                        false,
-                        false,
-                        false,
-                        settings,
-                        List.of()),
-                work);
-        scene.world.time.host(() -> {
+    /** @param settings such as {@code fold_max_lag=1s tier.max_lag=6s}; of two values the later counts */
+    static void play(Plan.Kind kind, String settings, Script script) throws Exception {
+        play(Seeds.newWorld(Seed.value()), kind, settings, script);
+    }
+
+    static void play(World world, Plan.Kind kind, String settings, Script script) throws Exception {
+        Map<String, String> all = new TreeMap<>(
+                switch (kind) {
+                    case SERVER -> Map.<String, String>of();
+                    case SERVER_WITH_TIER -> Map.of("tier.url", TIER);
+                    case CLUSTER -> Map.of("tier.url", TIER, "cluster.shards", "1");
+                });
+        Stream.of(settings.split(" "))
+                .filter(pair -> !pair.isEmpty())
+                .map(pair -> pair.split("=", 2))
+                .forEach(pair -> all.put(pair[0], pair[1]));
+        boolean young = !settings.contains(FOLDERS);
+        Plan plan = new Plan(kind, Plan.Loss.EVERYTHING, true, young, false, false, false, all, List.of());
+        Path work = Seeds.newDirectory();
+        ShardScene scene = new ShardScene(world, plan, work);
+        world.time.host(() -> {
             try {
-                scene.site.start();
+                scene.start();
+                // A cluster's streams begin young only once the shared queue is admitted.
+                scene.run(plan.inCluster() ? 2_000 : 0);
                 script.run(scene);
                 return scene;
             } finally {
                 scene.site.close();
+                Disk.deleteTree(work);
             }
         });
     }
+
+    // ---- time
+
+    void run(long ms) throws IOException {
+        site.run(ms);
+    }
+
+    void runUntil(String what, BooleanSupplier holds) {
+        world.check(world.time.runUntil(holds, 900_000), "it never happens that %s", what);
+    }
+
+    /** Waits until a stream has left Redis. */
+    void awaitIdle(String stream) {
+        runUntil(
+                stream + " is idle",
+                () -> !world.redis.registry().containsKey(new StreamName(stream))
+                        && kept(stream).isIdle());
+    }
+
+    /** Waits until Redis has no event of a stream. */
+    void awaitTrim(String stream) {
+        StripeId key = kept(stream).stripe(0);
+        runUntil(
+                stream + " is trimmed",
+                () -> !world.redis.exists(key) || world.redis.entries(key).isEmpty());
+    }
+
+    // ---- faults
+
+    @Override
+    void start() throws IOException {
+        if (plan.inCluster()) {
+            site.start();
+        } else {
+            super.start();
+        }
+    }
+
+    void kill() throws IOException {
+        site.kill(false);
+    }
+
+    void killAndStart() throws IOException {
+        kill();
+        start();
+    }
+
+    void stopAndStart() throws IOException {
+        stop();
+        start();
+    }
+
+    void emptyRedis() {
+        world.redis.restore(new FakeLiveLog().image());
+        model.lose(false);
+    }
+
+    /** Starts the next owner with the archives alone, as after a restore. */
+    void loseRedisWithTheOwner() throws IOException {
+        kill();
+        emptyRedis();
+        start();
+    }
+
+    /** Kills a cluster's owner, and lets the next one serve while the tier is unreachable. */
+    void killAndStartInterim() throws IOException {
+        kill();
+        world.failingRequestsPercent = 100;
+        start();
+        assertTrue(site.isInterim());
+    }
+
+    /** A view of the bucket's objects whose names begin so. */
+    NavigableMap<String, byte[]> objects(String prefix) {
+        return world.bucket.subMap(prefix, true, prefix + Character.MAX_VALUE, false);
+    }
+
+    // ---- streams whose responses the model checks
 
     void await(Future<?> request) {
         assertTrue(site.owner.await("a request", request), request::toString);
@@ -89,17 +189,7 @@ final class ShardScene {
     }
 
     KeeperStream kept(History stream) {
-        return (KeeperStream) site.owner.shard().streams().find(stream.kind.stream);
-    }
-
-    void emptyRedis() {
-        world.redis.restore(new FakeLiveLog().image());
-        model.lose(false);
-    }
-
-    void killAndStart() throws IOException {
-        site.kill(false);
-        site.start();
+        return kept(stream.kind.stream.value());
     }
 
     /** Checks that a read has each event or names its gap, and that the audit adds up. */
@@ -107,24 +197,11 @@ final class ShardScene {
         Future<Boolean> whole = new Readers(world, site).read(stream, Position.ZERO, false, View.LIVE, false);
         await(whole);
         assertTrue(whole.result());
-        var audit = site.call("the audit", backend -> backend.reads().audit(stream.kind.stream));
-        assertEquals(0, audit.result().mismatches(), audit::toString);
+        assertAuditAddsUp(stream.kind.stream.value());
     }
 
     /** The ranges that a read of a whole stream names as missing. */
     List<Gap> gaps(StreamKind kind) {
-        List<Gap> gaps = new ArrayList<>();
-        ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.LIVE, true);
-        await(site.send(
-                "a read", backend -> backend.reads().scan(kind.stream, all).compose(scan -> pull(scan, gaps))));
-        return GapEnds.ranges(gaps);
-    }
-
-    private static Future<Void> pull(Reads.Scan scan, List<Gap> gaps) {
-        return scan.next(1_000, 1 << 20).compose(page -> {
-            assertTrue(page.complete());
-            gaps.addAll(page.gaps());
-            return page.end() ? Future.succeededFuture() : pull(scan, gaps);
-        });
+        return GapEnds.ranges(read(kind.stream.value()).gaps());
     }
 }

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -63,7 +62,6 @@ final class ShardSimulation {
         world.count(plan.defaultLags() ? "default lags" : "short lags");
         try {
             site.start();
-            firstFaults();
             for (int i = 0; i < STEPS; i++) {
                 step();
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
@@ -73,7 +71,6 @@ final class ShardSimulation {
                     site.owner.await("a flood", writers.flood(stream));
                 }
             }
-            rareFaults();
             pause(0);
             boolean endsIdle = world.oneIn(3);
             if (endsIdle) {
@@ -90,7 +87,7 @@ final class ShardSimulation {
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
                 site.owner.machine.killAfterWrites(Integer.MAX_VALUE);
-                new SpoiledFile(new ScriptedServer(world, site, plan.settings()), plan.hasTier()).run();
+                new SpoiledFile(new ScriptedClient(world, site), plan.hasTier()).run();
             }
         } finally {
             site.close();
@@ -160,188 +157,6 @@ final class ShardSimulation {
                     pause(100);
                 }
             }
-        }
-    }
-
-    /** Runs orders of faults that need a quiet shard, which the steps seldom leave. */
-    private void firstFaults() throws IOException {
-        if (plan.young() && plan.streams().contains(StreamKind.FINISHING) && world.oneIn(3)) {
-            outageWhileAllAreIdle();
-        } else if (plan.loss() == Plan.Loss.QUEUE_END) {
-            createLasting();
-            appendToAll();
-            faults.dieAfterARest();
-            readAll();
-        } else if (plan.inCluster() && plan.defaultLags() && plan.loss() == Plan.Loss.EVERYTHING && world.oneIn(2)) {
-            // A creation doesn't wait for tier.max_lag.
-            pause(3_000);
-            createLasting();
-            pause(6_000);
-            faults.dieWithRedis(false);
-            pause(0);
-        } else if (plan.young() && plan.loss() == Plan.Loss.NOTHING && world.oneIn(5)) {
-            dieAfterBecomingDirect();
-        } else if (plan.inCluster() && world.oneIn(6)) {
-            createLasting();
-            pause(3_000);
-            faults.dieWithoutEnds(this::foldOften);
-            readAll();
-        } else if (plan.young()
-                && plan.loss() == Plan.Loss.NOTHING
-                && plan.kind() == Plan.Kind.SERVER_WITH_TIER
-                && plan.defaultLags()
-                && !plan.smallMemory()) {
-            askForProducersDuringAForce();
-        }
-    }
-
-    /** A producer's first request after a start comes while an earlier one waits for its force. A later checkpoint must have both. */
-    private void askForProducersDuringAForce() throws IOException {
-        createLasting();
-        for (History stream : streams()) {
-            foldWithKeys(stream, 1);
-            Supplier<Future<?>> earlier = writers.withKey(stream);
-            site.owner.await("an append", earlier.get());
-            site.kill(false);
-            world.time.run(12_000);
-            site.start();
-            // Nobody waits for the fold that follows this opening, so its force comes with the next round.
-            readAll();
-            site.run(500);
-            foldWithKeys(stream, 12);
-            pause(3_000);
-            site.kill(false);
-            site.start();
-            site.owner.await("a repeat", earlier.get());
-        }
-    }
-
-    private void foldWithKeys(History stream, int folds) {
-        for (int i = 0; i < folds; i++) {
-            site.owner.await("an append", writers.withKey(stream).get());
-            site.owner.await("a fold", writers.fold(stream));
-        }
-    }
-
-    /** A stream with a folder and a row gets a large fold, which only its folder has. */
-    private void dieAfterBecomingDirect() throws IOException {
-        plan.streams().forEach(kind -> site.owner.await("a creation", writers.create(kind)));
-        pause(100);
-        History stream = streams().stream()
-                .filter(one -> one.kind.arrivesInOrder() && one.kind != StreamKind.LARGE)
-                .findFirst()
-                .orElse(null);
-        for (int i = 0; i < 6 && stream != null; i++) {
-            site.owner.await("an append", i % 5 == 0 ? writers.flood(stream) : writers.append(stream));
-            site.owner.await("a fold", writers.fold(stream));
-        }
-        site.run(plan.inCluster() ? 700 : 0);
-        site.kill(false);
-        site.start();
-        readAll();
-    }
-
-    /** Creates a stream that begins young, and has no lifetime. */
-    private void createLasting() {
-        plan.streams().stream()
-                .filter(List.of(StreamKind.PLAIN, StreamKind.QUIET, StreamKind.AGING)::contains)
-                .findFirst()
-                .ifPresent(kind -> site.owner.await("a creation", writers.create(kind)));
-    }
-
-    private void outageWhileAllAreIdle() throws IOException {
-        site.owner.await("a creation", writers.create(StreamKind.FINISHING));
-        appendToAll();
-        for (int seconds = 0; seconds < 10 && !isIdle(StreamKind.FINISHING); seconds++) {
-            pause(1_000);
-        }
-        pause(1_000);
-        faults.redisOutage(2_500);
-        pause(StreamKind.FINISHES_MS);
-    }
-
-    /** Runs orders of faults that the steps meet too seldom. They come last, because a loss excuses much. */
-    private void rareFaults() throws IOException {
-        if (plan.loss() == Plan.Loss.QUEUE_END) {
-            rest();
-            foldOften();
-            faults.dieWithDamage();
-            rest();
-            readAll();
-        } else if (plan.loss() == Plan.Loss.NOTHING && world.oneIn(3)) {
-            rest();
-            faults.loseRecordsOfGroups(() -> {
-                appendToAll();
-                streams().forEach(consumers::hold);
-            });
-        } else if (plan.loss() == Plan.Loss.EVERYTHING
-                && plan.kind() == Plan.Kind.SERVER_WITH_TIER
-                && plan.young()
-                && world.oneIn(2)) {
-            // The new tier must get the folders of idle streams too.
-            rest();
-            faults.replaceTier();
-            rest();
-            pause(plan.defaultLags() ? 340_000 : 10_000);
-            faults.dieWithMachine();
-            rest();
-            readAll();
-        } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster() && (!plan.young() || world.oneIn(3))) {
-            rest();
-            appendToAll();
-            faults.stopAfterALoss(this::readAll);
-            rest();
-            readAll();
-            appendToAll();
-            faults.loseAfterAFailedStop();
-            rest();
-            readAll();
-            if (plan.losesPower() && !plan.hasTier()) {
-                appendToAll();
-                faults.loseAfterAStopWithoutRedis();
-                rest();
-                readAll();
-            }
-        } else if (plan.loss() == Plan.Loss.EVERYTHING && !plan.inCluster()) {
-            // A stream must keep the loss at its end while it is idle.
-            rest();
-            appendToAll();
-            faults.dieWithRedis(false);
-            readAll();
-            rest();
-            site.kill(false);
-            site.start();
-            rest();
-            readAll();
-        } else if (plan.loss() == Plan.Loss.EVERYTHING && plan.inCluster() && !plan.defaultLags() && world.oneIn(2)) {
-            // The next owner must fold what the last one had folded and not uploaded, although no client asks.
-            rest();
-            appendToAll();
-            pause(2_500);
-            site.kill(false);
-            site.start();
-            rest();
-            pause(30_000);
-            faults.dieWithRedis(true);
-            rest();
-            readAll();
-        }
-    }
-
-    private void appendToAll() {
-        streams().forEach(stream -> site.owner.await("an append", writers.append(stream)));
-    }
-
-    private void foldOften() {
-        for (int i = 0; i < 4; i++) {
-            appendToAll();
-            streams().forEach(stream -> site.owner.await("a fold", writers.fold(stream)));
-        }
-    }
-
-    private void readAll() {
-        for (History stream : streams()) {
-            site.owner.await("a read", readers.read(stream, Position.ZERO, false, View.LIVE, false));
         }
     }
 

@@ -38,6 +38,8 @@ final class Site {
     long epoch;
     /** An owner that falls silent before this time is doubted by the other nodes. */
     long doubtedUntilMs;
+    /** False if a script chooses all faults. */
+    boolean killsStarts = true;
     /** Told before each start. */
     Runnable onRestart = () -> {};
 
@@ -232,7 +234,7 @@ final class Site {
     private boolean starts(Owner next, boolean doubted) {
         boolean isTroubled = world.time.elapsedMs() < troubledUntilMs;
         Future<?> start = begin(next, doubted);
-        if (world.oneIn(25)) {
+        if (killsStarts && world.oneIn(25)) {
             world.time.run(world.random.nextInt(200));
             world.note("a kill during a start");
             return false;

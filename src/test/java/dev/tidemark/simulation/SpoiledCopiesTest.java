@@ -1,5 +1,9 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,42 +37,28 @@ class SpoiledCopiesTest {
     private static final long DAY_MS = 86_400_000;
     private static final String QUEUE = StreamName.SHARED_QUEUE.diskName();
 
-    @TempDir
-    Path work;
-
-    private void run(boolean hasTier, String youngBytes, ScriptedServer.Script script) throws Exception {
-        ScriptedServer.run(
-                work,
-                Map.of(
-                        "tier.url",
-                        hasTier ? ScriptedServer.TIER : "none",
-                        "archive.young_bytes",
-                        youngBytes,
-                        "memory.idle_after",
-                        "1s",
-                        "erase_within",
-                        "8s"),
-                script);
+    private void run(boolean hasTier, String youngBytes, ShardScene.Script script) throws Exception {
+        play(hasTier ? SERVER_WITH_TIER : SERVER, YOUNG + " erase_within=8s archive.young_bytes=" + youngBytes, script);
     }
 
-    private static List<String> rollFiles(ScriptedServer server, String folder) throws IOException {
+    private static List<String> rollFiles(ShardScene server, String folder) throws IOException {
         return new DiskImage(server.directory())
                 .names().stream()
                         .filter(name -> name.startsWith("archive/" + folder + "/") && name.endsWith(".cq4"))
                         .toList();
     }
 
-    private static Path oldestFile(ScriptedServer server, String folder) throws IOException {
+    private static Path oldestFile(ShardScene server, String folder) throws IOException {
         return server.directory().resolve(rollFiles(server, folder).get(0));
     }
 
-    private static void compact(ScriptedServer server) throws IOException {
+    private static void compact(ShardScene server) throws IOException {
         server.archive("passing", "x");
         server.delete("passing");
         server.site.run(SETTLED_MS);
     }
 
-    private static void settleAndStop(ScriptedServer server) throws IOException {
+    private static void settleAndStop(ShardScene server) throws IOException {
         server.site.run(SETTLED_MS);
         server.stop();
     }
@@ -81,7 +70,7 @@ class SpoiledCopiesTest {
     // ---- an older copy of the directory
 
     /** Leaves a directory and a Redis that lack the second event of {@code both}, and the stream {@code alice}. */
-    private static void goBack(ScriptedServer server) throws IOException {
+    private static void goBack(ShardScene server) throws IOException {
         server.archive("both", "first");
         settleAndStop(server);
         DiskImage older = new DiskImage(server.directory());
@@ -258,8 +247,7 @@ class SpoiledCopiesTest {
             assertTrue(DiskImage.damage(oldestFile(server, QUEUE), "the-damaged"));
             server.start();
             compact(server);
-            server.stop();
-            server.start();
+            server.stopAndStart();
             server.site.run(SETTLED_MS);
             assertEquals(List.of("last"), server.read("s").events());
             assertHas(server.figures().archive().troubles().asideWarning(), "remove the file");
@@ -307,7 +295,7 @@ class SpoiledCopiesTest {
             server.archive("s", "later", "last");
             server.stop();
             server.startFromTier();
-            ScriptedServer.Read read = server.read("s");
+            ShardScene.Read read = server.read("s");
             assertTrue(read.events().containsAll(List.of("uploaded", "later", "last")), read::toString);
             assertTrue(History.liesIn(read.gaps(), lost), read::toString);
         });
@@ -393,7 +381,7 @@ class SpoiledCopiesTest {
             server.start();
             server.delete("deleted");
             settleAndStop(server);
-            server.settings.put("tier.url", ScriptedServer.TIER);
+            server.settings.put("tier.url", ShardScene.TIER);
             server.start();
             server.site.run(SETTLED_MS);
             assertHas(server.figures().tier().warning(), "s/deleted/");
@@ -411,8 +399,7 @@ class SpoiledCopiesTest {
             server.world.bucket.clear();
             server.site.run(70_000);
             assertHas(server.figures().tier().warning(), "the tier is empty");
-            server.stop();
-            server.start();
+            server.stopAndStart();
             server.stop();
             server.startFromTier();
             server.assertWhole("s", "one");

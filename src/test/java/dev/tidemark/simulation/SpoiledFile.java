@@ -27,7 +27,7 @@ final class SpoiledFile {
             "two-stripes", Map.of("stripes", 2),
             "with-window", Map.of("acceptance_window", "1s")));
 
-    private final ScriptedServer server;
+    private final ScriptedClient server;
     private final World world;
     private final Site site;
     private final boolean hasTier;
@@ -36,7 +36,7 @@ final class SpoiledFile {
 
     private String fault = "no fault";
 
-    SpoiledFile(ScriptedServer server, boolean hasTier) {
+    SpoiledFile(ScriptedClient server, boolean hasTier) {
         this.server = server;
         this.hasTier = hasTier;
         world = server.world;
@@ -163,7 +163,7 @@ final class SpoiledFile {
     /** @param kept events for which no gap will do */
     private void check(String stream, Set<Position> kept) {
         world.check(server.has(stream), "%s: %s is gone", fault, stream);
-        ScriptedServer.Read read = server.read(stream);
+        ScriptedClient.Read read = server.read(stream);
         Map<Position, String> sent = events.get(stream);
         world.check(
                 sent.entrySet().containsAll(read.byId().entrySet()),

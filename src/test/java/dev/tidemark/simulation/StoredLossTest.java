@@ -1,25 +1,23 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StripeId;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A gap keeps both ends, whatever owners follow. */
 class StoredLossTest {
-    @TempDir
-    Path work;
 
     private static Map<StreamKind, List<Gap>> gaps(ShardScene scene) {
         Map<StreamKind, List<Gap>> gaps = new TreeMap<>();
@@ -29,13 +27,6 @@ class StoredLossTest {
 
     private static void assertUnmoved(Map<StreamKind, List<Gap>> first, ShardScene scene, String when) {
         first.forEach((kind, gaps) -> assertEquals(gaps, scene.gaps(kind), kind + " " + when));
-    }
-
-    /** Starts the next owner with the archives alone, as after a restore. */
-    private static void loseRedisWithTheOwner(ShardScene scene) throws IOException {
-        scene.site.kill(false);
-        scene.emptyRedis();
-        scene.site.start();
     }
 
     @ParameterizedTest
@@ -48,14 +39,14 @@ class StoredLossTest {
         "SERVER_WITH_TIER,auto,true"
     })
     void tenDrainsAndKillsMoveNoEndAndAddNoGap(Plan.Kind kind, String youngBytes, boolean losesAll) throws Exception {
-        ShardScene.play(kind, youngBytes, work, scene -> {
+        play(kind, "archive.young_bytes=" + youngBytes, scene -> {
             History quiet = scene.create(StreamKind.QUIET);
             History busy = scene.create(StreamKind.PLAIN);
             History flooded = scene.create(StreamKind.AGING);
             List<History> merged = List.of(scene.create(StreamKind.STRIPED), scene.create(StreamKind.WINDOWED));
             scene.model.all().forEach(scene::append);
             if (losesAll) {
-                loseRedisWithTheOwner(scene);
+                scene.loseRedisWithTheOwner();
             } else {
                 scene.site.kill(false);
                 scene.model.lose(false);
@@ -105,9 +96,9 @@ class StoredLossTest {
 
     @Test
     void theNextOwnerKnowsThatNoEventHadTheOrdinalOfAGap() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             History stream = scene.create(StreamKind.QUIET);
-            loseRedisWithTheOwner(scene);
+            scene.loseRedisWithTheOwner();
             scene.site.run(10_000);
             scene.append(stream);
             List<Gap> first = scene.gaps(stream.kind);
@@ -120,9 +111,9 @@ class StoredLossTest {
 
     @Test
     void aSecondLossWidensTheGap() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             History stream = scene.create(StreamKind.QUIET);
-            loseRedisWithTheOwner(scene);
+            scene.loseRedisWithTheOwner();
             scene.site.run(10_000);
             scene.append(stream);
             scene.site.kill(false);
@@ -137,9 +128,9 @@ class StoredLossTest {
 
     @Test
     void aGapInOneStreamLetsNoHandOverCloseTheWindowOfAnother() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             History quiet = scene.create(StreamKind.QUIET);
-            loseRedisWithTheOwner(scene);
+            scene.loseRedisWithTheOwner();
             assertEquals(1, scene.gaps(quiet.kind).size());
             scene.site.run(10_000);
             History windowed = scene.create(StreamKind.WINDOWED);
@@ -155,9 +146,9 @@ class StoredLossTest {
 
     @Test
     void aShardWithAQuietGapStopsCleanAndNeedsItsRedisNoMore() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "auto", work, scene -> {
+        play(CLUSTER, "", scene -> {
             scene.create(StreamKind.QUIET);
-            loseRedisWithTheOwner(scene);
+            scene.loseRedisWithTheOwner();
             scene.site.run(10_000);
             scene.create(StreamKind.PLAIN);
             Map<StreamKind, List<Gap>> first = gaps(scene);
@@ -172,11 +163,11 @@ class StoredLossTest {
 
     @Test
     void aGapIsReadWhileItCantBeStoredAndIsStoredLater() throws Exception {
-        ShardScene.play(Plan.Kind.SERVER, "1KiB", work, scene -> {
+        play(SERVER, "archive.young_bytes=1KiB", scene -> {
             scene.site.run(1_000);
             History stream = scene.create(StreamKind.QUIET);
             scene.append(stream);
-            loseRedisWithTheOwner(scene);
+            scene.loseRedisWithTheOwner();
             scene.world.failingForcesPercent = 100;
             List<Gap> first = scene.gaps(stream.kind);
             assertTrue(scene.kept(stream).hasUnstoredLoss());

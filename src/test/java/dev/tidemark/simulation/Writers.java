@@ -179,7 +179,9 @@ final class Writers {
     /** Appends more events than a start loads, so that the next owner must read and fold from Redis. */
     Future<?> flood(History stream) {
         world.count("floods");
-        return send(newRequest(stream, FLOOD_EVENTS));
+        Request flood = newRequest(stream, FLOOD_EVENTS);
+        flood.finish = null;
+        return send(flood);
     }
 
     /** Sends a new request for some of the streams, or repeats some parts of the last one. */

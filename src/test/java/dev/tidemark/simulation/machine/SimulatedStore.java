@@ -1,5 +1,6 @@
 package dev.tidemark.simulation.machine;
 
+import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.tier.ObjectStore;
 import java.io.EOFException;
 import java.io.IOException;
@@ -25,6 +26,9 @@ record SimulatedStore(World world, SimulatedMachine machine) implements ObjectSt
     private void write(String request, Runnable change) throws IOException {
         machine.beforeWrite();
         reach();
+        if (request.matches(world.refusedWrites)) {
+            throw new IOException("the tier refuses " + request);
+        }
         change.run();
         world.onWrite.accept(request);
         // The ids of data directories aren't drawn from the seed.

@@ -29,6 +29,8 @@ public final class World {
     public int soundForces;
 
     public int failingRequestsPercent;
+    /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */
+    public String refusedWrites = "";
 
     private final Consumer<String> lines;
     private long digest;

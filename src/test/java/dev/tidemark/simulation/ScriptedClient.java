@@ -4,15 +4,18 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
+import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.LifeOptions;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -30,14 +33,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
-/** A single server on a simulated machine, for scripts that name their own streams and events. Lags are the defaults. */
-final class ScriptedServer {
-    static final String TIER = "file:///simulated";
-
-    interface Script {
-        void run(ScriptedServer server) throws IOException;
-    }
+/** A client and operator that names its own streams and events, and waits for each response. */
+class ScriptedClient {
 
     /** A complete read. */
     record Read(NavigableMap<Position, String> byId, List<Gap> gaps) {
@@ -48,34 +47,12 @@ final class ScriptedServer {
 
     final World world;
     final Site site;
-    /** The settings of the next start. */
-    final Map<String, String> settings;
+    /** Chooses the stripe of appends. */
+    String connection = "script";
 
-    ScriptedServer(World world, Site site, Map<String, String> settings) {
+    ScriptedClient(World world, Site site) {
         this.world = world;
         this.site = site;
-        this.settings = settings;
-    }
-
-    /** Starts a server whose streams begin young, and runs a script. */
-    static void run(Path work, Map<String, String> settings, Script script) throws Exception {
-        run(new World(1, line -> {}), work, settings, script);
-    }
-
-    static void run(World world, Path work, Map<String, String> settings, Script script) throws Exception {
-        Map<String, String> all = new TreeMap<>(Map.of("archive.young_bytes", "2KiB"));
-        all.putAll(settings);
-        Plan plan = new Plan(Plan.Kind.SERVER, Plan.Loss.NOTHING, true, true, false, false, false, all, List.of());
-        ScriptedServer server = new ScriptedServer(world, new Site(world, plan, work), all);
-        world.time.host(() -> {
-            try {
-                server.start();
-                script.run(server);
-                return server;
-            } finally {
-                server.site.close();
-            }
-        });
     }
 
     void start() throws IOException {
@@ -104,7 +81,7 @@ final class ScriptedServer {
     }
 
     /** @throws Problem if the request is refused */
-    private <T> T call(Function<Backend, Future<T>> request) {
+    <T> T call(Function<Backend, Future<T>> request) {
         Future<T> response = site.owner.send(request);
         if (!site.owner.await("a request", response)) {
             throw response.cause() instanceof Problem problem ? problem : new IllegalStateException(response.cause());
@@ -120,32 +97,57 @@ final class ScriptedServer {
         call(backend -> backend.ingest().delete(new StreamName(stream)));
     }
 
-    /** Appends a JSON string. Creates the stream if needed. */
+    /** Appends a JSON object, or else a string. Creates the stream if needed, with a short live log. */
     Position append(String stream, String event) {
+        return appendAll(stream, List.of(event), ProducerHeaders.NONE).get(0);
+    }
+
+    /** The event is its own idempotency key. */
+    Position appendOnce(String stream, String event) {
+        return appendAll(stream, List.of(event), new ProducerHeaders(null, null, null, event))
+                .get(0);
+    }
+
+    List<Position> appendAll(String stream, List<String> events, ProducerHeaders producer) {
         if (!has(stream)) {
             create(stream, Map.of("live_max_age", "1s"));
         }
+        String lines = events.stream()
+                .map(event -> event.startsWith("{") ? event : '"' + event + '"')
+                .collect(Collectors.joining("\n"));
+        return call(appending(stream, "application/x-ndjson", lines, producer)).ids().stream()
+                .map(EventId::position)
+                .toList();
+    }
+
+    Function<Backend, Future<AppendResult>> appending(
+            String stream, String type, String body, ProducerHeaders producer) {
         AppendRequest append = new AppendRequest(
                 new StreamName(stream),
-                "application/json",
+                type,
                 null,
                 null,
-                Buffer.buffer('"' + event + '"'),
+                Buffer.buffer(body),
                 new BodyMemory(1 << 30, world.time).share(() -> {}),
                 true,
-                ProducerHeaders.NONE,
+                producer,
                 null,
-                "script",
+                connection,
                 false,
-                false,
+                true,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
                 new LifeOptions(null, Map.of()));
-        return call(backend -> backend.ingest().append(append)).ids().get(0).position();
+        return backend -> backend.ingest().append(append);
+    }
+
+    /** Null if there is no such stream. Doesn't count as a use. */
+    KeeperStream kept(String stream) {
+        return (KeeperStream) site.owner.shard().streams().find(new StreamName(stream));
     }
 
     boolean has(String stream) {
-        return site.owner.shard().streams().find(new StreamName(stream)) != null;
+        return kept(stream) != null;
     }
 
     void fold(String stream) {
@@ -185,7 +187,35 @@ final class ScriptedServer {
     }
 
     void assertWhole(String stream, String... events) {
+        assertWhole(stream, List.of(events));
+    }
+
+    void assertWhole(String stream, List<String> events) {
         Read read = read(stream);
-        world.check(read.events().equals(List.of(events)) && read.gaps.isEmpty(), "%s has %s", stream, read);
+        world.check(
+                read.events().equals(events) && read.gaps.isEmpty(),
+                "%s has the gaps %s and %d of %d events: %.300s",
+                stream,
+                read.gaps,
+                read.byId.size(),
+                events.size(),
+                read.events());
+        assertAuditAddsUp(stream);
+    }
+
+    /** Checks that an event lies in a gap, and that the others are there. */
+    void assertLacks(String stream, Position lost, String... others) {
+        Read read = read(stream);
+        world.check(
+                History.liesIn(read.gaps, lost) && read.events().equals(List.of(others)),
+                "%s has lost %s, and gives %s",
+                stream,
+                lost,
+                read);
+    }
+
+    void assertAuditAddsUp(String stream) {
+        var audit = call(backend -> backend.reads().audit(new StreamName(stream)));
+        world.check(audit.mismatches() == 0, "the audit finds %s", audit);
     }
 }
