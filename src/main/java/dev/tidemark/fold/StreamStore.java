@@ -59,30 +59,30 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     /** See {@link ArchiveStreamStore#archive}. */
     public ArchiveAppender archive(StreamId stream) {
         // The row comes first, because the folders forget a young stream when it becomes idle.
-        ArchiveAppender young = queue.has(stream) ? queue.archive(stream) : null;
+        ArchiveAppender young = queue.catalog().has(stream) ? queue.archive(stream) : null;
         return young == null ? queue.archive(stream, folders.archive(stream)) : young;
     }
 
     /** The archive of a stream's folder alone. */
     public ArchiveAppender folder(StreamId stream) {
-        ArchiveAppender ofYoung = queue.hasFolder(stream) ? queue.findFolder(stream) : null;
+        ArchiveAppender ofYoung = queue.catalog().hasFolder(stream) ? queue.findFolder(stream) : null;
         return ofYoung == null ? folders.archive(stream) : ofYoung;
     }
 
     /** See {@link ArchiveStreamStore#look}. */
     public boolean look(StreamRecord record) {
         StreamId stream = record.id();
-        boolean hasChanged = (folders.has(stream) || queue.hasFolder(stream)) && folders.look(record);
+        boolean hasChanged = (folders.has(stream) || queue.catalog().hasFolder(stream)) && folders.look(record);
         if (hasChanged) {
-            queue.doubtFolder(stream);
+            queue.changes().doubtFolder(stream);
         }
-        return hasChanged || (queue.has(stream) && queue.hasLost(stream));
+        return hasChanged || (queue.catalog().has(stream) && queue.catalog().hasLost(stream));
     }
 
-    /** See {@link SharedQueue#tend(StreamId)}. */
+    /** See {@link Moves#tend}. */
     public Future<Void> tend(StreamId stream) {
         return fold.of(stream)
-                .exclusively(stream, Executors.callable(() -> queue.tend(stream)))
+                .exclusively(stream, Executors.callable(() -> queue.moves().tend(stream)))
                 .mapEmpty();
     }
 
@@ -95,7 +95,8 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     /** Changes the row of a stream without a folder, and else the folder. */
     private Future<Void> change(
             StreamId stream, Supplier<CompletableFuture<Void>> young, Supplier<Future<Void>> folder) {
-        BooleanSupplier lacksFolder = () -> queue.has(stream) && !queue.hasFolder(stream);
+        BooleanSupplier lacksFolder =
+                () -> queue.catalog().has(stream) && !queue.catalog().hasFolder(stream);
         return lacksFolder.getAsBoolean() ? onLane(stream, lacksFolder, young, folder) : folder.get();
     }
 
@@ -115,9 +116,9 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         if (!queue.takes(record, stream.settings())) {
             return folders.create(stream);
         }
-        return written(record.id(), queue.create(record))
+        return written(record.id(), queue.changes().create(record))
                 .compose(stored -> liveLog.create(record.id(), 1, RecordText.description(record))
-                        .recover(failure -> written(record.id(), queue.bury(record.id()))
+                        .recover(failure -> written(record.id(), queue.changes().bury(record.id()))
                                 .transform(buried -> {
                                     removeLater(record.id());
                                     return Future.failedFuture(ArchiveStreamStore.asProblem(failure));
@@ -129,10 +130,16 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         StreamId id = record.id();
         // A folder's stream may have a row, or get one meanwhile.
         Supplier<Future<Void>> row = () -> queue.exists()
-                ? onLane(id, () -> queue.has(id), () -> queue.replace(record), Future::succeededFuture)
+                ? onLane(
+                        id,
+                        () -> queue.catalog().has(id),
+                        () -> queue.changes().replace(record),
+                        Future::succeededFuture)
                 : Future.succeededFuture();
         return change(
-                id, () -> queue.replace(record), () -> folders.replace(record).compose(written -> row.get()));
+                id,
+                () -> queue.changes().replace(record),
+                () -> folders.replace(record).compose(written -> row.get()));
     }
 
     /** Only folders are renamed. */
@@ -140,10 +147,10 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         StreamId id = from.id();
         return fold.of(id)
-                .exclusively(id, Executors.callable(() -> queue.move(id)))
+                .exclusively(id, Executors.callable(() -> queue.moves().leave(id)))
                 .<Void>mapEmpty()
                 .recover(failure -> ArchiveStreamStore.notWritten(id, failure))
-                .compose(moved -> written(id, queue.remove(id)))
+                .compose(moved -> written(id, queue.changes().remove(id)))
                 .compose(left -> folders.rename(from, history, next));
     }
 
@@ -153,27 +160,31 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         StreamId id = record.id();
         return change(
                 id,
-                () -> queue.bury(id),
+                () -> queue.changes().bury(id),
                 () -> folders.bury(record)
-                        .compose(buried -> written(id, queue.buryWithFolder(id)).otherwiseEmpty()));
+                        .compose(buried ->
+                                written(id, queue.changes().buryWithFolder(id)).otherwiseEmpty()));
     }
 
     @Override
     public Future<Void> remove(StreamRecord record) {
-        return queue.hasTombstone(record.id()) ? removeYoung(record.id()) : folders.remove(record);
+        return queue.catalog().hasTombstone(record.id()) ? removeYoung(record.id()) : folders.remove(record);
     }
 
     /** Finishes a deletion that a dead process had begun. */
     public Future<Void> finish(StreamRecord unfinished) {
-        return queue.hasTombstone(unfinished.id()) ? removeYoung(unfinished.id()) : folders.finish(unfinished);
+        return queue.catalog().hasTombstone(unfinished.id())
+                ? removeYoung(unfinished.id())
+                : folders.finish(unfinished);
     }
 
     private Future<Void> removeYoung(StreamId stream) {
         FoldVerticle lane = fold.of(stream);
         return lane.quiet(stream)
                 .compose(quiet -> liveLog.delete(stream, 1))
-                .compose(deleted -> lane.exclusively(stream, Executors.callable(() -> queue.removeFailedMove(stream))))
-                .compose(alone -> written(stream, queue.remove(stream)))
+                .compose(deleted -> lane.exclusively(
+                        stream, Executors.callable(() -> queue.changes().removeFailedMove(stream))))
+                .compose(alone -> written(stream, queue.changes().remove(stream)))
                 .compose(gone -> lane.exclusively(stream, Executors.callable(() -> lane.forget(stream))))
                 .onSuccess(forgotten -> removed.run())
                 .<Void>mapEmpty()
@@ -192,8 +203,8 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     @Override
     public Future<@Nullable KeyNote> note(LiveStream stream) {
-        String note = queue.note(stream.id());
-        return queue.has(stream.id())
+        String note = queue.catalog().note(stream.id());
+        return queue.catalog().has(stream.id())
                 ? Future.<@Nullable KeyNote>succeededFuture(note.isEmpty() ? null : KeyNoteFile.parse(note))
                 : folders.note(stream);
     }
@@ -201,12 +212,14 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     @Override
     public Future<Void> note(LiveStream stream, KeyNote note) {
         return change(
-                stream.id(), () -> queue.note(stream.id(), KeyNoteFile.text(note)), () -> folders.note(stream, note));
+                stream.id(),
+                () -> queue.changes().note(stream.id(), KeyNoteFile.text(note)),
+                () -> folders.note(stream, note));
     }
 
-    /** Prepares a stream for a time without use; see {@link SharedQueue#rest}. Completes when its fold has nothing under way. */
+    /** Prepares a stream for a time without use; see {@link QueueChanges#rest}. Completes when its fold has nothing under way. */
     public Future<Void> rest(StreamId stream, Position lostThrough) {
-        return onLane(stream, () -> true, () -> queue.rest(stream, lostThrough), Future::succeededFuture)
+        return onLane(stream, () -> true, () -> queue.changes().rest(stream, lostThrough), Future::succeededFuture)
                 .compose(noted -> fold.of(stream).quiet(stream));
     }
 
@@ -214,8 +227,8 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     public void forget(LiveStream stream) {
         StreamId id = stream.id();
         fold.of(id).forgetIdle(stream, () -> {
-            if (queue.has(id)) {
-                queue.rested(id);
+            if (queue.catalog().has(id)) {
+                queue.changes().rested(id);
                 folders.forget(id);
             }
         });

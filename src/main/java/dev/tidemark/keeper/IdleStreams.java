@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.keeper.Idling.State;
 import io.vertx.core.Future;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
@@ -73,8 +74,7 @@ public final class IdleStreams {
         directory.count.addIdle(young.count() - journals, journals);
         for (KeeperStream found : directory.view()) {
             found.idling = new Idling(idle);
-            found.idling().staysAwake = !mayHaveRow(found);
-            found.idling().exists = true;
+            begin(found);
         }
         directory.idle = idle;
         return idle;
@@ -87,8 +87,11 @@ public final class IdleStreams {
         this.ids = ids;
     }
 
-    private static boolean mayHaveRow(KeeperStream stream) {
-        return !stream.isMerged() && !stream.id().generation().isAdopted();
+    /** Follows the storing of a stream's record. */
+    private static void begin(KeeperStream stream) {
+        boolean mayHaveRow = !stream.isMerged() && !stream.id().generation().isAdopted();
+        State first = mayHaveRow ? State.AWAKE : State.PINNED;
+        stream.idling().change(now -> now == State.CREATING ? first : now);
     }
 
     /** Sets the age at which files leave the disk, and stay in the tier. */
@@ -114,7 +117,7 @@ public final class IdleStreams {
         handles.compute(name.value(), (same, before) -> {
             KeeperStream held = before == null ? null : before.get();
             if (held != null && !held.isDeleted()) {
-                found.set(held.idling().exists ? held : null);
+                found.set(held.idling().state() == State.CREATING ? null : held);
                 return before;
             }
             YoungStreams.Young stored = young.find(name);
@@ -133,10 +136,7 @@ public final class IdleStreams {
 
     private KeeperStream idle(YoungStreams.Young stored) {
         KeeperStream stream = directory.stream(directory.catalog.found(stored.record()), false);
-        Idling idling = new Idling(this);
-        idling.exists = true;
-        idling.staysAwake = stream.id().generation().isAdopted();
-        stream.idling = idling;
+        stream.idling = new Idling(this);
         becomeIdle(stream, stored);
         return stream;
     }
@@ -147,16 +147,16 @@ public final class IdleStreams {
         // Damage may have taken a finish, and then the stream is open again, as after a start.
         stream.finish = finish;
         idling.last = stored.last();
-        idling.isWhole =
+        boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
-        idling.lacksKeys = !idling.staysAwake;
-        idling.isIdle = true;
+        State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
+        idling.change(now -> stream.id().generation().isAdopted() ? State.IDLE_ADOPTED : idle);
     }
 
     boolean isBeingCreated(String name) {
         Handle handle = handles.get(name);
         KeeperStream held = handle == null ? null : handle.get();
-        return held != null && !held.idling().exists;
+        return held != null && held.idling().state() == State.CREATING;
     }
 
     boolean has(StreamId stream) {
@@ -183,9 +183,7 @@ public final class IdleStreams {
     }
 
     synchronized void created(KeeperStream stream) {
-        Idling idling = stream.idling();
-        idling.staysAwake |= !mayHaveRow(stream);
-        idling.exists = true;
+        begin(stream);
         tell(stream);
     }
 
@@ -193,7 +191,7 @@ public final class IdleStreams {
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
         Idling idling = stream == null ? null : stream.idling;
-        if (stream == null || idling == null || idling.staysAwake) {
+        if (stream == null || idling == null || idling.state().staysAwake()) {
             return change.get();
         }
         synchronized (this) {
@@ -215,7 +213,7 @@ public final class IdleStreams {
     /** Lets a stream be awake for good. */
     synchronized void keepAwake(KeeperStream stream) {
         wake(stream);
-        stream.idling().staysAwake = true;
+        stream.idling().change(State::pinned);
     }
 
     /**
@@ -228,7 +226,7 @@ public final class IdleStreams {
         if (stream == null || !stream.id().equals(id)) {
             throw Problem.noStream(id.name());
         }
-        if (stream.idling().lacksKeys) {
+        if (stream.idling().state().lacksKeys()) {
             throw new Problem(Problem.Kind.UNAVAILABLE, "stream '" + id.name() + "' isn't open");
         }
         stream.idling().wasChanged = true;
@@ -256,18 +254,19 @@ public final class IdleStreams {
      */
     public void foundAwake(StreamName name, boolean isRegistered) {
         KeeperStream stream = Objects.requireNonNull(find(name));
-        if (stream.idling().lacksKeys) {
+        State found = State.AWAKE;
+        if (stream.idling().state().lacksKeys()) {
             // The registry may be lost later. So a stream whose last acknowledgement isn't known takes its entry there
             // along.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
                 last.certain(!isRegistered || ids.isCleanStart());
             }
-            stream.idling().lacksKeys = !isRegistered && last.isCertain();
-            stream.idling().isUnregistered = !isRegistered && !last.isCertain();
+            if (!isRegistered) {
+                found = last.isCertain() ? State.FOUND_UNCHECKED : State.FOUND_UNREGISTERED;
+            }
         }
-        stream.idling().isUnchecked = true;
-        wake(stream);
+        wake(stream, found);
     }
 
     /** Gives an idle stream its place in the rounds without opening it, because its folder must be copied. Null if it is gone. */
@@ -279,13 +278,17 @@ public final class IdleStreams {
 
     /** Gives a stream its place in the rounds. */
     void wake(KeeperStream stream) {
+        wake(stream, State.UNOPENED);
+    }
+
+    private void wake(KeeperStream stream, State awake) {
         synchronized (this) {
-            if (!stream.idling().isIdle) {
+            if (!stream.idling().state().isIdle()) {
                 return;
             }
             directory.count.woke(stream);
             directory.awake.put(stream.name().value(), stream);
-            stream.idling().isIdle = false;
+            stream.idling().change(idle -> idle.staysAwake() ? State.PINNED : awake);
         }
         tell(stream);
         directory.stored(stream);
@@ -294,14 +297,15 @@ public final class IdleStreams {
     /** See {@link KeeperStream#restoreKeys}. */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
         Idling idling = stream.idling();
-        if (idling.isUnregistered) {
+        State state = idling.state();
+        if (state == State.FOUND_UNREGISTERED) {
             // Otherwise the start after the next stop of the machine would take the stream for an idle one.
-            return keys.register(stream.record()).onSuccess(there -> idling.isUnregistered = false);
+            return keys.register(stream.record()).onSuccess(there -> idling.change(State::withKeys));
         }
-        if (!idling.lacksKeys) {
+        if (!state.lacksKeys()) {
             return Future.succeededFuture();
         }
-        if (directory.count.isFull() && !idling.isUnchecked) {
+        if (directory.count.isFull() && state.isUnopened()) {
             return Future.failedFuture(new Problem(
                             Problem.Kind.OVERLOADED,
                             "too many streams are in use for this heap; try again soon, or start the server with a larger -Xmx")
@@ -311,7 +315,7 @@ public final class IdleStreams {
                 .callers
                 .here(idling.removal)
                 .transform(ended -> keys.wake(stream.record(), watermark))
-                .onSuccess(there -> idling.lacksKeys = false);
+                .onSuccess(there -> idling.change(State::withKeys));
     }
 
     /** Notes when the time of each stream comes: for a lifetime, or for retention. Takes a walk over all young streams. */
@@ -380,14 +384,13 @@ public final class IdleStreams {
         YoungStreams.Young stored;
         synchronized (this) {
             stored = young.find(stream.name());
-            if (idling.staysAwake
+            if (idling.state().staysAwake()
                     || idling.changes > 0
                     || idling.wasChanged
                     || stored == null
                     || !stored.record().id().equals(stream.id())) {
                 return false;
             }
-            idling.isUnchecked = false;
             becomeIdle(stream, stored);
             forgetCleared();
             handles.put(stream.name().value(), new Handle(stream, cleared));

@@ -423,12 +423,13 @@ public final class KeeperStream implements LiveStream {
     @Override
     public boolean isIdle() {
         Idling known = idling;
-        return known != null && known.isIdle;
+        return known != null && known.state().isIdle();
     }
 
     @Override
     public boolean isIdleAndWhole() {
-        return isIdle() && idling().isWhole;
+        Idling known = idling;
+        return known != null && known.state() == Idling.State.IDLE_WHOLE;
     }
 
     /** True if the shared queue tells the stream's end. */
@@ -440,13 +441,13 @@ public final class KeeperStream implements LiveStream {
     /** True if the stream is awake, and may become idle. */
     public boolean mayBecomeIdle() {
         Idling known = idling;
-        return known != null && !known.isIdle && !known.staysAwake;
+        return known != null && known.state().mayBecomeIdle();
     }
 
     /** True if the stream hasn't been opened since it was idle. */
     public boolean isUnopened() {
         Idling known = idling;
-        return known != null && known.lacksKeys && !known.isUnchecked;
+        return known != null && known.state().isUnopened();
     }
 
     /** End of the loss that the opening has found, if no event follows that and the archive doesn't tell it; else {@link Position#ZERO}. */

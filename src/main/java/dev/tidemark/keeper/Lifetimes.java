@@ -216,7 +216,7 @@ public final class Lifetimes {
         if (stream == null || expiresMs(stream) == Long.MAX_VALUE) {
             return Future.succeededFuture();
         }
-        Future<Void> known = stream.isIdle() && stream.idling().isWhole ? Future.succeededFuture() : stream.open();
+        Future<Void> known = stream.isIdleAndWhole() ? Future.succeededFuture() : stream.open();
         return known.compose(opened -> Objects.requireNonNullElse(expireIfDue(stream), Future.succeededFuture()));
     }
 

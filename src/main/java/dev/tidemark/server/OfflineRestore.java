@@ -103,17 +103,17 @@ public final class OfflineRestore {
             SharedQueue queue = new SharedFiles(data, records, archives).openIfThere(folders);
             Set<StreamId> direct = folders.stream()
                     .map(StreamRecord::id)
-                    .filter(stream -> !queue.hasFolder(stream))
+                    .filter(stream -> !queue.catalog().hasFolder(stream))
                     .collect(Collectors.toSet());
             return Stream.concat(
                             folders.stream()
                                     .filter(record -> direct.contains(record.id()))
                                     .map(record -> new Found(record, false, () -> archives.stream(record))),
-                            queue.streams(all -> true).stream()
+                            queue.catalog().streams(all -> true).stream()
                                     .filter(record -> !direct.contains(record.id()))
                                     .map(record -> new Found(
                                             record,
-                                            !queue.hasFolder(record.id())
+                                            !queue.catalog().hasFolder(record.id())
                                                     && !record.id().name().isJournal(),
                                             () -> Objects.requireNonNull(queue.archive(record.id())))))
                     .filter(counts)

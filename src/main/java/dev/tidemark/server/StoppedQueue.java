@@ -69,9 +69,11 @@ record StoppedQueue(List<StreamId> streams, Map<StreamId, ArchiveCount> bases, S
 
     private static StoppedQueue of(SharedQueue queue) {
         return new StoppedQueue(
-                queue.streams(all -> true).stream().map(StreamRecord::id).toList(),
-                queue.bases(),
-                queue.tombstones().stream().map(StreamRecord::id).collect(Collectors.toSet()));
+                queue.catalog().streams(all -> true).stream()
+                        .map(StreamRecord::id)
+                        .toList(),
+                queue.catalog().bases(),
+                queue.catalog().tombstones().stream().map(StreamRecord::id).collect(Collectors.toSet()));
     }
 
     /** The name of the oldest file of entries that is needed beside the index; empty if all are. */

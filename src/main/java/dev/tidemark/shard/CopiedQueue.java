@@ -41,7 +41,7 @@ public record CopiedQueue(int streams, List<StreamRecord> adopted) {
             try (Archive archive = new Archive(data.archive(), Restore.LIMITS, Clock.system()::wallMs)) {
                 SharedQueue queue = new SharedFiles(data, new StreamRecords(data.archive()), archive)
                         .openIfThere(restore.records());
-                return new CopiedQueue(withoutFolders(queue), queue.streams(Generation::isAdopted));
+                return new CopiedQueue(withoutFolders(queue), queue.catalog().streams(Generation::isAdopted));
             }
         } finally {
             Disk.deleteTree(scratch);
@@ -49,8 +49,9 @@ public record CopiedQueue(int streams, List<StreamRecord> adopted) {
     }
 
     private static int withoutFolders(SharedQueue queue) {
-        return (int) queue.streams(all -> true).stream()
-                .filter(record -> !record.id().name().isJournal() && !queue.hasFolder(record.id()))
+        return (int) queue.catalog().streams(all -> true).stream()
+                .filter(record ->
+                        !record.id().name().isJournal() && !queue.catalog().hasFolder(record.id()))
                 .count();
     }
 }

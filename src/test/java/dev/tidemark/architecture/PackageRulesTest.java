@@ -22,6 +22,10 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.shared.Moves;
+import dev.tidemark.archive.shared.QueueCatalog;
+import dev.tidemark.archive.shared.QueueChanges;
+import dev.tidemark.archive.shared.QueueInTier;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.keeper.append.ProducerHistory;
@@ -240,6 +244,10 @@ class PackageRulesTest {
                 private static final Set<Class<?>> SEEN_BY_ALL = Set.of(
                         StreamArchive.class,
                         SharedQueue.class,
+                        QueueCatalog.class,
+                        QueueChanges.class,
+                        QueueInTier.class,
+                        Moves.class,
                         Disk.class,
                         ProducerHistory.class,
                         DataDirectory.class,
@@ -412,6 +420,17 @@ class PackageRulesTest {
                     .and(com.tngtech.archunit.core.domain.JavaCall.Predicates.target(
                             com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner(
                                     JavaClass.Predicates.assignableTo(ArchiveAppender.class)))));
+
+    @ArchTest
+    static final ArchRule ONLY_ROWS_WRITES_A_ROW = noClasses()
+            .that()
+            .haveNameNotMatching(".*[.]archive[.]shared[.]Rows?")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "a row changes",
+                    access -> access.getTarget()
+                            .getFullName()
+                            .matches(".*[.]archive[.]shared[.]Row[.](change|dueMs).*")));
 
     @ArchTest
     static final ArchRule TIME_COMES_FROM_A_CLOCK = noClasses()

@@ -34,7 +34,8 @@ class YoungArchiveTest extends ArchiveContract {
         entries = new MemoryArchive(QUEUE, StreamSettings.Roll.HOURLY);
         index = new MemoryArchive(QUEUE, StreamSettings.Roll.HOURLY);
         queue = open();
-        queue.create(new StreamRecord(STREAM, Map.of(Setting.STRIPES, 1L), Sample.DAY, false))
+        queue.changes()
+                .create(new StreamRecord(STREAM, Map.of(Setting.STRIPES, 1L), Sample.DAY, false))
                 .join();
         return queue.archive(STREAM);
     }

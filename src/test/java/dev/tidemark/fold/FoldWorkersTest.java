@@ -181,7 +181,9 @@ class FoldWorkersTest {
         FixedStream stream = new FixedStream(new StreamId(new StreamName("young"), new Generation(1)), Map.of());
         FakeLiveLog liveLog = new FakeLiveLog();
         KeeperWorld.succeeded(liveLog.create(stream.id(), 1, "{}"));
-        queue.create(new StreamRecord(stream.id(), Map.of(), 1, false)).join();
+        queue.changes()
+                .create(new StreamRecord(stream.id(), Map.of(), 1, false))
+                .join();
         FoldPorts ports = ports(
                 liveLog, id -> Optional.ofNullable(queue.archive(id)).orElseThrow(() -> Problem.noStream(id.name())));
         Vertx vertx = Vertx.vertx();
@@ -190,7 +192,7 @@ class FoldWorkersTest {
             await(lanes.deploy(vertx, id -> {}));
             await(lanes.fold(stream));
             stream.snapshot = Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, Position.ZERO, 0);
-            queue.bury(stream.id()).join();
+            queue.changes().bury(stream.id()).join();
 
             Future<Position> late = lanes.fold(stream);
             await(late.otherwiseEmpty());

@@ -82,12 +82,12 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
         queue.load(world.reservation == null ? 0 : world.reservation.highMs());
         queue.admit(true);
         if (cluster == null) {
-            queue.completeIndex();
+            queue.upkeep().completeIndex();
         } else {
             unremoved.addAll(cluster.catchUp(queue, disk));
         }
         List<StreamRecord> withFolders = meetFolders();
-        IdReservation ids = begin(queue.namesFrom("").hasNext(), this, this);
+        IdReservation ids = begin(queue.catalog().namesFrom("").hasNext(), this, this);
         ends = cluster == null ? null : new EndNotes(cluster.ends, cluster.epoch, new ForEnds(), Promise::promise);
         cycle = new FoldCycle(
                 keepers,
@@ -100,11 +100,11 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
                 clock);
         withFolders.forEach(this::found);
         reads = SimulatedReads.of(streams::find, stream -> archive(stream.id()), world.redis, world.loop, clock);
-        queue.tombstones().forEach(record -> unremoved.add(record.id()));
+        queue.catalog().tombstones().forEach(record -> unremoved.add(record.id()));
         if (cluster != null) {
             cluster.unpurged.addAll(unremoved);
         }
-        idle = IdleStreams.of(streams, queue, this, ids);
+        idle = IdleStreams.of(streams, queue.catalog(), this, ids);
         startRounds(clock);
     }
 
@@ -118,14 +118,14 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
                     unremoved.add(folder.id());
                 }
             } else {
-                var unused = queue.remove(folder.id());
+                var unused = queue.changes().remove(folder.id());
             }
         }
         return List.copyOf(disk.records.values());
     }
 
     private void startRounds(FakeClock clock) {
-        for (StreamRecord young : queue.streams(all -> true)) {
+        for (StreamRecord young : queue.catalog().streams(all -> true)) {
             String registered = world.redis.registry().getOrDefault(young.id().name(), "");
             boolean isRegistered = registered.contains(young.id().generation().toString());
             if (isRegistered || world.acknowledged.has(young.id())) {
@@ -192,7 +192,7 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
 
         @Override
         public Iterator<String> youngNames() {
-            return queue.namesFrom("");
+            return queue.catalog().namesFrom("");
         }
 
         @Override
@@ -235,7 +235,8 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
 
     private Position copied(StreamId stream) {
         return Position.max(
-                cluster.folderCopied(stream), queue.copiedOf(stream, cluster.queueCopied(), (folder, base) -> true));
+                cluster.folderCopied(stream),
+                queue.inTier().copiedOf(stream, cluster.queueCopied(), (folder, base) -> true));
     }
 
     /** The upkeep of the queue, the removals that have failed, and the look for lost entries. */
@@ -258,14 +259,16 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
             long spareBytes = world.clock.wallMs() / ERASE_MS % 2 == 0 ? 0 : Long.MAX_VALUE;
             Position copied = world.tierIsBehind ? Position.ZERO : Position.MAX;
             boolean unused = cluster == null
-                    ? queue.tend(stream -> copied, copied, spareBytes)
-                    : queue.tend(cluster::folderCopied, cluster.queueCopied(), spareBytes);
+                    ? queue.upkeep().tend(stream -> copied, copied, spareBytes)
+                    : queue.upkeep().tend(cluster::folderCopied, cluster.queueCopied(), spareBytes);
         } catch (ArchiveException injected) {
             world.trace("the queue can't be tended: " + injected.getMessage());
             return;
         }
         List.copyOf(unremoved).forEach(this::remove);
-        streams.view().stream().filter(stream -> queue.hasLost(stream.id())).forEach(this::foldAll);
+        streams.view().stream()
+                .filter(stream -> queue.catalog().hasLost(stream.id()))
+                .forEach(this::foldAll);
     }
 
     // ---- archives and folds
@@ -316,16 +319,16 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
                 + archive(stream.id()).provenThrough() + " #"
                 + archive(stream.id()).provenOrdinal(0) + ", passed #" + stream.passedOver(0));
         Position noted = world.mutant == Mutant.FORGETS_A_LOSS_WHILE_IDLE ? Position.ZERO : lostThrough;
-        return change(stream.id(), () -> queue.rest(stream.id(), noted), () -> {});
+        return change(stream.id(), () -> queue.changes().rest(stream.id(), noted), () -> {});
     }
 
     @Override
     public boolean hasForGood(LiveStream stream) {
-        return (queue.isIndexed(stream.id()) || world.mutant == Mutant.RESTS_BEFORE_THE_INDEX)
-                && !queue.hasLost(stream.id())
+        return (queue.catalog().isSettled(stream.id()) || world.mutant == Mutant.RESTS_BEFORE_THE_INDEX)
+                && !queue.catalog().hasLost(stream.id())
                 && (cluster == null
                         || world.mutant == Mutant.RESTS_BEFORE_THE_COPY
-                        || queue.isCopied(stream.id(), cluster.queueCopied()));
+                        || queue.inTier().isCopied(stream.id(), cluster.queueCopied()));
     }
 
     @Override
@@ -359,7 +362,7 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     }
 
     private Future<Void> change(StreamId stream, Supplier<CompletableFuture<Void>> young, Runnable folder) {
-        return lanes.run(stream, () -> Future.succeededFuture(queue.has(stream) ? young.get() : null))
+        return lanes.run(stream, () -> Future.succeededFuture(queue.catalog().has(stream) ? young.get() : null))
                 .compose(write -> write != null
                         ? written(stream, write)
                         : delay().map(arrived -> {
@@ -372,10 +375,10 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     @Override
     public Future<Void> create(CatalogEntry stream) {
         StreamRecord record = stream.record();
-        return written(record.id(), queue.create(record))
+        return written(record.id(), queue.changes().create(record))
                 .compose(stored -> world.redis
                         .create(record.id(), 1, RecordText.description(record))
-                        .recover(failure -> written(record.id(), queue.bury(record.id()))
+                        .recover(failure -> written(record.id(), queue.changes().bury(record.id()))
                                 .transform(buried -> {
                                     unremoved.add(record.id());
                                     return Future.failedFuture(ArchiveStreamStore.asProblem(failure));
@@ -386,7 +389,8 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     public Future<Void> replace(StreamRecord record) {
         Supplier<Future<Void>> onDisk = () -> change(
                 record.id(),
-                () -> queue.replace(world.mutant == Mutant.FORGETS_A_LOSS_WHILE_IDLE ? record.withoutLosses() : record),
+                () -> queue.changes()
+                        .replace(world.mutant == Mutant.FORGETS_A_LOSS_WHILE_IDLE ? record.withoutLosses() : record),
                 () -> disk.records.put(record.id(), record));
         if (cluster == null) {
             return onDisk.get();
@@ -416,17 +420,18 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     }
 
     private Future<Void> buryOnDisk(StreamId id) {
-        return change(id, () -> queue.bury(id), () -> {})
-                .compose(buried -> !disk.records.containsKey(id) || queue.hasTombstone(id)
-                        ? Future.succeededFuture()
-                        : (world.mutant == Mutant.LEAVES_THE_ENTRY_OF_A_DELETED_FOLDER
-                                        ? delay()
-                                        : written(id, queue.remove(id)))
-                                .map(left -> {
-                                    disk.live();
-                                    disk.records.remove(id);
-                                    return null;
-                                }))
+        return change(id, () -> queue.changes().bury(id), () -> {})
+                .compose(buried ->
+                        !disk.records.containsKey(id) || queue.catalog().hasTombstone(id)
+                                ? Future.succeededFuture()
+                                : (world.mutant == Mutant.LEAVES_THE_ENTRY_OF_A_DELETED_FOLDER
+                                                ? delay()
+                                                : written(id, queue.changes().remove(id)))
+                                        .map(left -> {
+                                            disk.live();
+                                            disk.records.remove(id);
+                                            return null;
+                                        }))
                 .<Void>mapEmpty()
                 .onSuccess(buried -> world.buried(id));
     }
@@ -443,8 +448,9 @@ final class YoungProcess extends YoungOwner implements RecordStore, ArchivedStat
     private Future<Void> remove(StreamId stream) {
         unremoved.remove(stream);
         return lanes.run(stream, () -> delete(stream, 1))
-                .compose(deleted ->
-                        queue.hasTombstone(stream) ? written(stream, queue.remove(stream)) : Future.succeededFuture())
+                .compose(deleted -> queue.catalog().hasTombstone(stream)
+                        ? written(stream, queue.changes().remove(stream))
+                        : Future.succeededFuture())
                 .<Void>mapEmpty()
                 .otherwise(failure -> {
                     unremoved.add(stream);

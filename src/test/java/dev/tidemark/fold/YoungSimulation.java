@@ -606,7 +606,7 @@ final class YoungSimulation {
             assertTrue(
                     !stream.name().value().equals("finishes") || hasLostData || stream.finish() != null,
                     () -> stream.id() + " doesn't finish");
-            boolean isYoung = ((YoungProcess) process).queue.has(stream.id());
+            boolean isYoung = ((YoungProcess) process).queue.catalog().has(stream.id());
             assertEquals(isYoung, stream.isIdle(), () -> stream.id() + " isn't idle");
             assertFalse(
                     isYoung && !mayKeepKeys && redis.exists(stream.stripe(0)),

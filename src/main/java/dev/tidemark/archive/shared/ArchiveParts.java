@@ -7,6 +7,7 @@ import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.ProducerBounds;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.ProducerScan;
 import dev.tidemark.archive.store.ReaderLease;
 import dev.tidemark.archive.store.Splice;
@@ -37,7 +38,7 @@ final class ArchiveParts {
     private volatile WeakReference<Cached> cached = new WeakReference<>(null);
 
     /** @param folderOrdinal the folder's end at that time */
-    private record Cached(RecentPart recent, long folderOrdinal, RecentPart.Loaded loaded) {}
+    private record Cached(RowState state, long folderOrdinal, RecentPart.Loaded loaded) {}
 
     ArchiveParts(SharedQueue queue, Row row, StreamId id) {
         this.queue = queue;
@@ -66,7 +67,7 @@ final class ArchiveParts {
     /** Reads the newest part, so that the row tells of its loss. */
     void checkEnd() {
         var unused = load(this::folderEnd, before -> true, UnaryOperator.identity());
-        row.isChecked = true;
+        queue.rows.mark(row, Mark.CHECKED);
     }
 
     /** The excerpts that the folder lacks, for a move. */
@@ -79,19 +80,19 @@ final class ArchiveParts {
         return load(() -> start, before -> false, use);
     }
 
-    @SuppressWarnings("ReferenceEquality") // each write makes a new array
     private RecentPart.Loaded load(
             Supplier<ArchiveTotals> floor, Predicate<ArchiveTotals> isEnough, UnaryOperator<Splice> use) {
         while (true) {
-            RecentPart recent = row.recent();
-            if (!row.isAlive()) {
+            RowState state = row.state();
+            RecentPart recent = state.recent(id.generation());
+            if (!state.isAlive()) {
                 throw SharedQueue.deleted(id);
             }
             // After the parts, because the base rises only to what the folder has.
             RecentPart.Loaded loaded =
                     recent.load(floor.get(), isEnough, queue.log()::excerpts, queue.log().outdated, use);
             boolean isShort = recent.summary().isBeyond(loaded.archive().totals());
-            if (loaded.lacksParts() && row.summary != recent.encoded()) {
+            if (loaded.lacksParts() && !row.state().hasPartsOf(state)) {
                 // A compaction may have removed the entries.
                 continue;
             }
@@ -104,25 +105,24 @@ final class ArchiveParts {
             if (!recent.summary().isBeyond(left)) {
                 return loaded;
             }
-            row.lose(recent.encoded(), left);
+            queue.rows.lose(row, state, left);
         }
     }
 
     /** The newest excerpts that the folder lacks, as many as are enough. */
-    @SuppressWarnings("ReferenceEquality") // each write makes a new array
     private RecentPart.Loaded forReaders(Predicate<ArchiveTotals> isEnough) {
         Cached known = cached.get();
-        RecentPart recent = row.recent();
+        RowState state = row.state();
         long folderOrdinal = folderEnd().lastOrdinal(0);
         if (known != null
-                && row.isAlive()
-                && known.recent.encoded() == recent.encoded()
+                && row.state().isAlive()
+                && state.hasPartsOf(known.state)
                 && known.folderOrdinal == folderOrdinal
                 && (known.loaded.isAll() || isEnough.test(known.loaded.start()))) {
             return known.loaded;
         }
         RecentPart.Loaded loaded = load(this::folderEnd, isEnough, Splice::forReaders);
-        cached = new WeakReference<>(new Cached(recent, folderOrdinal, loaded));
+        cached = new WeakReference<>(new Cached(state, folderOrdinal, loaded));
         return loaded;
     }
 
@@ -134,7 +134,7 @@ final class ArchiveParts {
 
     /** See {@link ArchiveReader#read}. */
     ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        Position limit = Position.min(through, Summary.decode(row.summary).last());
+        Position limit = Position.min(through, row.summary().last());
         ArchiveAppender folder = folder();
         Position from = after;
         while (true) {
@@ -160,7 +160,7 @@ final class ArchiveParts {
 
     /** See {@link ArchiveReader#readReverse}. */
     ArchivePage reverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        Summary summary = Summary.decode(row.summary);
+        Summary summary = row.summary();
         Position end = Position.min(before, summary.last().next());
         ArchivePage page = reverse(summary, end, from, eventsMax, bytesMax, sieve);
         List<Gap> gaps = new ArrayList<>(page.gaps());
@@ -212,12 +212,12 @@ final class ArchiveParts {
 
     /** A reader may have seen W before the newest parts were lost. A page without this gap would tell it that there was nothing. */
     private List<Gap> lostEnd(Position after, Position through) {
-        Position watermark = row.watermark;
-        Summary now = watermark == null ? null : Summary.decode(row.summary);
-        if (watermark == null || now == null || now.provenOrdinal() == 0) {
+        RowState state = row.state();
+        Position watermark = state.watermark();
+        if (watermark == null || !state.hasLost()) {
             return List.of();
         }
-        Position from = Position.max(after, now.last());
+        Position from = Position.max(after, state.summary().last());
         Position to = Position.min(through, watermark);
         return to.isAfter(from) ? List.of(new Gap(from, to, Gap.Reason.DAMAGED)) : List.of();
     }
@@ -237,7 +237,7 @@ final class ArchiveParts {
 
     /** See {@link ArchiveAppender#producers}. */
     Map<Integer, List<StoredRequest>> producers() {
-        Position from = Summary.decode(row.summary).end().producersFrom();
+        Position from = row.summary().end().producersFrom();
         RecentPart.Loaded recent = forReaders(before -> before.last.isBefore(from));
         if (!recent.archive().totals().producers.from().isAfter(recent.start().last)) {
             // The checkpoint is in the folder, or in a part that is lost.
@@ -287,9 +287,6 @@ final class ArchiveParts {
     StreamCheck check() {
         ArchiveAppender folder = folder();
         return new YoungCheck(
-                id.generation(),
-                folder == null ? null : folder.check(),
-                this::unmoved,
-                () -> Summary.decode(row.summary));
+                id.generation(), folder == null ? null : folder.check(), this::unmoved, () -> row.summary());
     }
 }

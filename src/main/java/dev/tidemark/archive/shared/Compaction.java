@@ -1,8 +1,10 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -112,10 +114,11 @@ final class Compaction {
         // A stream that is deleted meanwhile gets a new entry by that.
         for (Collection<Row> rows : List.of(queue.rows.tombstones(), queue.rows.streams())) {
             for (Row row : rows) {
-                long oldest = row.oldestEntry();
+                RowState now = row.state();
+                long oldest = now.oldestEntry();
                 if (oldest <= through) {
                     // A round has its pieces in the order of generations. Bodies may lie anywhere.
-                    boolean hasPieces = row.hasPieces();
+                    boolean hasPieces = now.hasPieces();
                     all.add(new Chosen(row, hasPieces, hasPieces ? row.generation : oldest));
                 }
             }
@@ -131,8 +134,9 @@ final class Compaction {
         int next = copied;
         for (long bytes = 0; next < chosen.size() && some.size() < STEP_ROWS && bytes < STEP_BYTES; next++) {
             Row row = chosen.get(next).row;
-            if (row.kind != Head.Kind.GONE && row.oldestEntry() <= leaving) {
-                RecentPart recent = row.recent();
+            RowState now = row.state();
+            if (now.oldestEntry() <= leaving) {
+                RecentPart recent = now.recent(new Generation(row.generation));
                 some.put(row, recent);
                 // Bodies are only copied, and so gain nothing from large steps.
                 bytes += recent.summary().parts().bytes() * (recent.pieces().length == 0 ? 8L : 1L);
@@ -146,8 +150,7 @@ final class Compaction {
         some.forEach((row, recent) -> changes.add(again(row, recent, excerpts)));
         queue.writer().first(changes);
         // A loss at the end of a stream may have kept its join from being written.
-        boolean isStepDone =
-                some.keySet().stream().allMatch(row -> row.kind == Head.Kind.GONE || row.oldestEntry() > leaving);
+        boolean isStepDone = some.keySet().stream().allMatch(row -> row.state().oldestEntry() > leaving);
         copied = isStepDone ? next : copied;
         if (copied == chosen.size()) {
             chosen = List.of();
@@ -187,7 +190,7 @@ final class Compaction {
             new ArchiveParts(queue, row, row.id()).checkEnd();
         } catch (Problem | ArchiveException e) {
             // The stream is deleted, or its folder can't be read. Its next opening finds the loss.
-            row.isChecked = false;
+            queue.rows.unmark(row, Mark.CHECKED);
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.catalog.StoredLoss;
@@ -18,7 +19,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +36,15 @@ import org.jspecify.annotations.Nullable;
  *   enter   a direct stream gets a row, whose base is the folder's end
  * </pre>
  *
- * These block, and run on the stream's lane of the fold, between its folds. Any thread may ask what is due.
+ * These block, and run on the stream's lane of the fold, between its folds. No other change of the stream may be asked for meanwhile.
+ * Any thread may ask what is due.
  */
-final class Moves {
+public final class Moves {
     private final SharedQueue queue;
+    /** Direct streams that still have a row. */
+    final Set<Row> direct = ConcurrentHashMap.newKeySet();
+    /** True if the disk may have the first entry of a stream that is still direct. */
+    private volatile boolean hasFailedEntry;
 
     // Guarded by this. The longest waiting come first.
     private final Set<Row> due = new LinkedHashSet<>();
@@ -73,7 +82,7 @@ final class Moves {
     }
 
     /** Looks for the open moves that the tier has by now. */
-    void lookAtTier() {
+    public void lookAtTier() {
         List<Row> waiting;
         synchronized (this) {
             waiting = copied.isEmpty() ? List.copyOf(open) : List.of();
@@ -91,7 +100,16 @@ final class Moves {
     }
 
     /** Takes a stream for {@link #tend}; null if none is due. */
-    synchronized @Nullable Row takeDue() {
+    public @Nullable StreamId takeDue() {
+        for (Row row = takeNext(); row != null; row = takeNext()) {
+            if (row.isYoung()) {
+                return row.id();
+            }
+        }
+        return null;
+    }
+
+    private synchronized @Nullable Row takeNext() {
         Row next = copied.poll();
         if (next == null && !due.isEmpty()) {
             next = due.iterator().next();
@@ -100,12 +118,13 @@ final class Moves {
         return next;
     }
 
-    /** Does what is due for a stream. */
-    void tend(Row row) {
-        if (!row.isYoung() || !queue.host().isPlain(row.id())) {
+    /** Moves a stream's recent part or raises its base, if that is due. */
+    public void tend(StreamId stream) {
+        Row row = queue.row(stream);
+        if (row == null || !row.isYoung() || !queue.host().isPlain(row.id())) {
             return;
         }
-        Summary summary = Summary.decode(row.summary);
+        Summary summary = row.summary();
         var unused = parts(row).folder();
         try {
             if (isOpen(row, summary)) {
@@ -115,7 +134,7 @@ final class Moves {
             }
         } catch (ArchiveException e) {
             // An open move keeps the stream awake, so it can't wait for the next fold.
-            if (row.isYoung() && isOpen(row, Summary.decode(row.summary))) {
+            if (row.isYoung() && isOpen(row, row.summary())) {
                 synchronized (this) {
                     open.add(row);
                 }
@@ -132,7 +151,7 @@ final class Moves {
     Position beforePrune(Row row, Position olderThan, long bytesMax) {
         StreamId id = row.id();
         ArchiveAppender folder = parts(row).folder();
-        Summary summary = Summary.decode(row.summary);
+        Summary summary = row.summary();
         if (isOpen(row, summary)) {
             raiseIfCopied(row);
         }
@@ -187,12 +206,12 @@ final class Moves {
         }
         SmallArchive unmoved = parts(row).unmoved().archive();
         // Readers learn of a loss with the next event, so both must be on the same side of the base.
-        if (!Summary.decode(row.summary).isCertain() || unmoved.bytes().length == 0) {
+        if (!row.summary().isCertain() || unmoved.bytes().length == 0) {
             return;
         }
         Runnable ends = queue.host().beginMove(row.id());
         if (isFirst) {
-            row.mayHaveFolder = true;
+            queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, head.note(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
@@ -206,7 +225,7 @@ final class Moves {
         } finally {
             if (!row.hasFolder()) {
                 // The row knows of no folder, and a start would take this one.
-                queue.becomeDirect(row);
+                becomeDirect(row);
             }
         }
     }
@@ -222,7 +241,7 @@ final class Moves {
         }
         var unused = folder.prove();
         ArchiveTotals end = folder.totals();
-        Summary before = Summary.decode(row.summary);
+        Summary before = row.summary();
         if (!endsWithEvent(folder)) {
             // A kill has cut a move short.
             if (before.isCertain() && before.last().isAfter(end.last)) {
@@ -263,6 +282,14 @@ final class Moves {
 
     // ---- to the folder alone, and back
 
+    /** Makes a young stream direct now. Does nothing for another stream. */
+    public void leave(StreamId stream) {
+        Row row = queue.row(stream);
+        if (row != null && row.isYoung()) {
+            leave(row, new byte[0], UnaryOperator.identity());
+        }
+    }
+
     /**
      * @param piece the excerpts of the fold under way; may be empty
      * @param fits throws if they don't follow a summary
@@ -274,29 +301,29 @@ final class Moves {
         StreamRecord record = queue.rows.record(head);
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
-            var unused = fits.apply(Summary.decode(row.summary));
+            var unused = fits.apply(row.summary());
             Runnable ends = queue.host().beginMove(id);
-            row.mayHaveFolder = true;
+            queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, head.note(), all);
             ends.run();
-            queue.becomeDirect(row);
+            becomeDirect(row);
             return;
         }
         Runnable ends = queue.host().beginMove(id);
         noteDirect(row);
         var unusedEnd = queue.folder(id).prove();
         byte[] unmoved = parts(row).unmoved().archive().bytes();
-        var unused = fits.apply(Summary.decode(row.summary));
+        var unused = fits.apply(row.summary());
         // The piece comes later, so that a failure leaves no folder that is ahead of a row in use.
         queue.folders.extend(record, unmoved);
         ends.run();
-        queue.becomeDirect(row);
+        becomeDirect(row);
         queue.folders.extend(record, piece);
     }
 
     /** Tells the next start that it must open the folder. A row without a base tells that anyway. */
     void noteDirect(Row row) {
-        Base base = Summary.decode(row.summary).base();
+        Base base = row.summary().base();
         if (base != null && !base.isDirect()) {
             queue.writer().now(Change.ofSummary(row, now -> now.with(base.direct())));
         }
@@ -333,12 +360,48 @@ final class Moves {
         Summary.End known = Summary.End.of(0, firstCycle, first, end, finish == null ? null : finish.reason());
         Position proven = folder.provenThrough().isAfter(last) ? folder.provenThrough() : Position.ZERO;
         Base base = Base.at(end, size(id, folder, Summary.EMPTY));
-        queue.enter(id, head -> {
+        writeRow(id, head -> {
             Summary.Parts old = head == null
                     ? Summary.Parts.NONE
                     : Summary.decode(head.summary()).parts();
             return Head.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
         });
+    }
+
+    void becomeDirect(Row row) {
+        queue.rows.mark(row, Mark.DIRECT);
+        direct.add(row);
+    }
+
+    /** Writes the entry with which a direct stream becomes young. */
+    private void writeRow(StreamId stream, Function<@Nullable Head, @Nullable Head> head) {
+        Row old = queue.row(stream);
+        // The row of an earlier time must not be dropped between the entry and the end of this call.
+        boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
+        try {
+            queue.writer()
+                    .now(Change.of(stream.name().value(), stream.generation().number(), head));
+        } catch (RuntimeException failure) {
+            hasFailedEntry = true;
+            if (old != null && wasWaiting) {
+                direct.add(old);
+            }
+            throw failure;
+        }
+        queue.rows.unmark(Objects.requireNonNull(queue.row(stream)), Mark.DIRECT);
+    }
+
+    /** Comes before a direct stream's folder gqueue.rows. A start would take the entry of a failed {@link #enter} for the stream's end. */
+    void dropFailedEntries() {
+        if (hasFailedEntry) {
+            queue.writer().writing.lock();
+            try {
+                queue.upkeep().prove();
+                hasFailedEntry = false;
+            } finally {
+                queue.writer().writing.unlock();
+            }
+        }
     }
 
     private static @Nullable Finish finishOf(ArchiveReader folder) {

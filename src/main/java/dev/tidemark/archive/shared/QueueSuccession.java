@@ -19,7 +19,7 @@ public final class QueueSuccession {
     /** Writes an entry that says nothing. Once the tier has that, no late upload of an earlier owner counts. */
     public QueueSuccession(SharedQueue queue) {
         this.queue = queue;
-        if (queue.entries() != null && queue.log().end() > 0) {
+        if (queue.inTier().entries() != null && queue.log().end() > 0) {
             queue.rows.copiedThrough = queue.log().end();
             queue.writer().now(Change.of(Head.of(Head.Kind.MARK)));
         }
@@ -32,9 +32,7 @@ public final class QueueSuccession {
 
     /** The newest event of all streams; {@link Position#ZERO} if there is none. */
     public Position newest() {
-        return queue.rows.streams().stream()
-                .map(row -> Summary.decode(row.summary).last())
-                .reduce(Position.ZERO, Position::max);
+        return queue.rows.streams().stream().map(row -> row.summary().last()).reduce(Position.ZERO, Position::max);
     }
 
     /**
@@ -56,11 +54,11 @@ public final class QueueSuccession {
                 Row row = queue.row(record.id());
                 if (row == null) {
                     add(record, defaults, writes, folders);
-                } else if (row.kind == Head.Kind.STREAM && deleted) {
-                    writes.add(queue.bury(record.id()));
-                } else if (row.kind == Head.Kind.STREAM
+                } else if (row.kind() == Head.Kind.STREAM && deleted) {
+                    writes.add(queue.changes().bury(record.id()));
+                } else if (row.kind() == Head.Kind.STREAM
                         && record.revision() > queue.rows.record(row.head()).revision()) {
-                    writes.add(queue.replace(record));
+                    writes.add(queue.changes().replace(record));
                 }
             }
             if (!writes.isEmpty()) {
@@ -82,9 +80,9 @@ public final class QueueSuccession {
             folders.add(record.deleted() ? record : record.tombstone());
         } else if (queue.takes(record, defaults.givingWayTo(record.settings()))) {
             if (other != null) {
-                writes.add(queue.bury(other.head().id()));
+                writes.add(queue.changes().bury(other.head().id()));
             }
-            writes.add(queue.create(record));
+            writes.add(queue.changes().create(record));
         } else {
             folders.add(record);
         }

@@ -5,15 +5,14 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The work that a shared queue does by itself: extends the index, drops the entries of streams that have moved, and compacts. All calls block. */
-final class QueueUpkeep {
+/** The work that a shared queue does by itself: extends the index, drops the entries of streams that have moved, and compacts. Calls may block. */
+public final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
 
     /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
@@ -25,38 +24,62 @@ final class QueueUpkeep {
     private static final int JOINS_A_FILE = 4_096;
 
     private final SharedQueue queue;
-    private final SharedLog log;
     private final Rows rows;
-    private final SharedWriter writer;
     private final QueueOptions options;
     private final LongSupplier wallMs;
 
-    /** Direct streams that still have a row. */
-    final Set<Row> moved = ConcurrentHashMap.newKeySet();
     /** The last entry of the newest compaction. */
     volatile long compactedThrough;
 
     /** Of the one thread that tends the queue. */
     private @Nullable Compaction compaction;
     /** True if memory knows more than the files. */
-    volatile boolean needsCompaction;
+    private volatile boolean needsCompaction;
 
     QueueUpkeep(SharedQueue queue, QueueOptions options) {
         this.queue = queue;
         this.options = options;
-        log = queue.log();
         rows = queue.rows;
-        writer = queue.writer();
         wallMs = queue::wallMs;
     }
 
-    /** See {@link SharedQueue#completeIndex}. */
-    void completeIndex() {
+    /** True if unreadable entries have cost events since the last call. */
+    public boolean takeLoss() {
+        return queue.hasLostEvents.getAndSet(false);
+    }
+
+    /** Finds out whether files were lost. Blocks. */
+    public void prove() {
+        long unused = queue.log().prove();
+    }
+
+    /** Bytes on disk. */
+    public long bytes() {
+        return queue.exists() ? queue.log().bytes() : 0;
+    }
+
+    /** Notes that retention has removed events which outdated entries may still have. */
+    void pruned() {
+        if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
+            var unused = queue.writer().later(Change.of(Head.of(Head.Kind.MARK).gone(queue.wallMs())));
+        }
+    }
+
+    /** Has the files brought up to what memory knows. */
+    void compactSoon() {
+        needsCompaction = true;
+    }
+
+    /** Brings the index up to date, which may have been lost. Until then, a loss of the queue's end would go unnoticed. */
+    public void completeIndex() {
+        if (!queue.exists()) {
+            return;
+        }
         try {
-            while (log.indexed() < log.end()) {
-                long before = log.indexed();
+            while (queue.log().indexed() < queue.log().end()) {
+                long before = queue.log().indexed();
                 extendIndex();
-                if (log.indexed() == before) {
+                if (queue.log().indexed() == before) {
                     return;
                 }
             }
@@ -65,9 +88,18 @@ final class QueueUpkeep {
         }
     }
 
-    /** See {@link SharedQueue#tend}. */
-    boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
-        boolean isDue = writer.locked(() -> {
+    /**
+     * Does a bounded part of the work.
+     *
+     * @param copied gives the position up to which the tier has a folder, and the queue itself; {@link Position#MAX} if nothing waits for it
+     * @param spareBytes room on the disk beyond that which appends and folds need; negative if some is lacking
+     * @return true if there is more to do at once
+     */
+    public boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
+        if (!queue.exists()) {
+            return false;
+        }
+        boolean isDue = queue.writer().locked(() -> {
             dropMoved(copied);
             extendIndex();
             if (rows.hasBuried) {
@@ -78,28 +110,30 @@ final class QueueUpkeep {
             return compaction != null || beginCompaction(spareBytes);
         });
         boolean goesOn = isDue && compact(queueCopied.ms(), spareBytes);
-        return goesOn || log.indexed() < log.end() - 1_000;
+        return goesOn || queue.log().indexed() < queue.log().end() - 1_000;
     }
 
     private void extendIndex() {
-        if (log.indexed() < log.end() && !log.extendIndex()) {
+        if (queue.log().indexed() < queue.log().end() && !queue.log().extendIndex()) {
             needsCompaction = true;
         }
     }
 
     private void dropMoved(Function<StreamId, Position> copied) {
-        moved.removeIf(row -> row.kind != Head.Kind.STREAM);
-        writer.first(moved.stream()
-                .filter(row -> !copied.apply(row.head().id())
-                        .isBefore(Summary.decode(row.summary).last()))
-                .map(row -> Change.of(
-                        row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong())))
-                .toList());
+        Set<Row> moved = queue.moves.direct;
+        moved.removeIf(row -> row.kind() != Head.Kind.STREAM);
+        queue.writer()
+                .first(moved.stream()
+                        .filter(row -> !copied.apply(row.head().id())
+                                .isBefore(row.summary().last()))
+                        .map(row -> Change.of(
+                                row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong())))
+                        .toList());
     }
 
     /** True if one was due. */
     private boolean beginCompaction(long spareBytes) {
-        if (log.usedCopy.get()) {
+        if (queue.log().usedCopy.get()) {
             needsCompaction = true;
         }
         long removedMs = rows.removedMs;
@@ -124,7 +158,7 @@ final class QueueUpkeep {
         compactedThrough = Math.max(compactedThrough, running.end);
         if (running.isDone()) {
             compaction = null;
-            log.usedCopy.set(false);
+            queue.log().usedCopy.set(false);
             if (!running.isComplete) {
                 needsCompaction = true;
             }

@@ -18,11 +18,10 @@ import org.jspecify.annotations.Nullable;
  * The body and the pieces of a stream at one moment. Reads them as one archive. Parts that can't be read become a loss if an event follows
  * them; else the archive ends early. Immutable, and blocks while it reads.
  *
- * @param encoded the row's summary, which is another array after each change
  * @param pieces their entries, rising
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares these
-record RecentPart(Generation generation, byte[] encoded, Summary summary, long[] pieces) {
+record RecentPart(Generation generation, Summary summary, long[] pieces) {
     /**
      * The excerpts after some totals.
      *

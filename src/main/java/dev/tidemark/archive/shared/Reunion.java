@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
@@ -43,7 +44,7 @@ public final class Reunion {
             }
         }
         unfinished.forEach(folder -> meetDeleted(folder.id()));
-        unfinished.addAll(queue.tombstones());
+        unfinished.addAll(queue.catalog().tombstones());
         Set<String> mended = addMissingFolders(found.streams());
         List<StreamRecords.BadRecord> bad = found.bad().stream()
                 .filter(one -> !mended.contains(String.valueOf(one.folder().getFileName())))
@@ -57,7 +58,7 @@ public final class Reunion {
      * @return the record of a direct stream, a tombstone if a newer stream has the name; null if the row decides
      */
     public @Nullable StreamRecord meet(StreamRecord folder) {
-        if (queue.hasTombstone(folder.id())) {
+        if (queue.catalog().hasTombstone(folder.id())) {
             return folder.tombstone();
         }
         Row row = queue.rows.find(folder.id().name().value());
@@ -70,23 +71,23 @@ public final class Reunion {
             if (young.createdMs() > folder.createdMs()) {
                 return folder.tombstone();
             }
-            queue.rows.apply(row.entry, head.tombstone());
+            queue.rows.amend(row, head.tombstone());
             return folder;
         }
         StreamRecord newer = folder.revision() > young.revision() ? folder : young;
         if (folder.revision() < young.revision()) {
             attempt(young, () -> queue.folders.put(young));
         } else if (folder.revision() > young.revision()) {
-            queue.rows.apply(row.entry, head.with(folder));
-            queue.compactSoon();
+            queue.rows.amend(row, head.with(folder));
+            queue.upkeep().compactSoon();
         }
         settle(row, newer);
-        return row.isDirect ? newer : null;
+        return row.is(Mark.DIRECT) ? newer : null;
     }
 
     /** Opens the folder only if the row may not tell the stream's end. The start fails if that can't be done, because either may have more. */
     private void settle(Row row, StreamRecord record) {
-        Summary summary = Summary.decode(row.summary);
+        Summary summary = row.summary();
         Base base = summary.base();
         ArchiveAppender folder = queue.folders.of(record);
         if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
@@ -96,18 +97,18 @@ public final class Reunion {
         if (!summary.isBeyond(folder.totals())) {
             // A row that tells the end stays right until the folder grows, so the stream needn't become direct.
             if (attempt(record, () -> queue.moves.noteDirect(row)) || isAhead(folder.totals(), summary)) {
-                queue.becomeDirect(row);
+                queue.moves.becomeDirect(row);
             }
         } else if (base != null) {
             attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
         } else {
-            row.mayHaveFolder = true;
+            queue.rows.mark(row, Mark.FOLDER_BEGUN);
             SmallArchive all =
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
             if (all.totals().lastOrdinal(0) <= folder.lastOrdinal(0)
                     || attempt(
                             record, () -> queue.folders.write(record, row.head().note(), all.bytes()))) {
-                queue.becomeDirect(row);
+                queue.moves.becomeDirect(row);
             }
         }
     }
@@ -132,9 +133,11 @@ public final class Reunion {
     private void meetDeleted(StreamId folder) {
         Row row = queue.row(folder);
         if (row != null) {
-            row.endedInFolder = true;
-            row.lacksTombstone = row.kind == Head.Kind.STREAM;
-            queue.rows.apply(row.entry, row.head().tombstone());
+            queue.rows.mark(row, Mark.ENDED_IN_FOLDER);
+            if (row.kind() == Head.Kind.STREAM) {
+                queue.rows.mark(row, Mark.LACKS_TOMBSTONE);
+            }
+            queue.rows.amend(row, row.head().tombstone());
         }
     }
 
@@ -145,7 +148,7 @@ public final class Reunion {
         Set<String> added = new HashSet<>();
         for (Row row : queue.rows.streams()) {
             if (row.isYoung() && row.hasFolder() && !there.contains(row.generation)) {
-                if (!Summary.decode(row.summary).start().last.equals(Position.ZERO)) {
+                if (!row.summary().start().last.equals(Position.ZERO)) {
                     LOG.error(
                             "the folder of {} or its record is missing: readers get a gap for what it lacks", row.id());
                 }

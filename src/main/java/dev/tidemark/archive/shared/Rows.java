@@ -1,7 +1,10 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
@@ -10,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of the shared queue, as its entries tell them. One thread at a time applies entries; any thread reads. */
+/**
+ * The streams of the shared queue, as its entries tell them, and the one writer of each {@link Row}. One thread at a time applies entries. Any
+ * thread reads, sets a mark or reports a loss.
+ */
 final class Rows {
     /** Most attributes that are kept parsed. */
     private static final int PARSED_MAX = 1_000;
@@ -33,7 +39,7 @@ final class Rows {
 
     /** The tier should get the entries up to here at once: they tell which streams there are, or are many. */
     volatile long awaitedThrough;
-    /** Sum of {@link Row#folderBytes}. */
+    /** Sum of {@link Summary#folderBytes}. */
     final AtomicLong folderBytes = new AtomicLong();
 
     // Of the thread that applies entries.
@@ -75,13 +81,14 @@ final class Rows {
         long weight = head.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
         Summary summary = Summary.decode(head.summary());
+        Summary old = row.summary();
         Summary.Parts parts = summary.parts();
         // A piece counts as outdated at once, so that a join comes when the pieces outweigh the bodies.
         long pieceBytes = parts.newestPiece() != entry
                 ? 0
-                : parts.pieceBytes() - Summary.decode(row.summary).parts().pieceBytes();
+                : parts.pieceBytes() - old.parts().pieceBytes();
         writtenBytes += weight - (parts.body() == entry ? 0 : parts.bodyBytes()) + Math.max(0, pieceBytes);
-        long folderBefore = Math.max(0, row.folderBytes);
+        long folderBefore = known == null ? 0 : old.folderBytes();
         wholeEntries += parts.newestPiece() == entry ? 0 : 1;
         if (wholeEntries >= ENTRIES_DUE) {
             wholeEntries = 0;
@@ -94,10 +101,10 @@ final class Rows {
         if (!lastAttributes.equals(head.attributes())) {
             lastAttributes = head.attributes().intern();
         }
-        withPieces -= row.hasPieces() ? 1 : 0;
-        row.take(entry, head, summary, lastAttributes, copiedThrough);
-        withPieces += row.hasPieces() ? 1 : 0;
-        folderBytes.addAndGet(Math.max(0, row.folderBytes) - folderBefore);
+        withPieces -= row.state().hasPieces() ? 1 : 0;
+        row.change(now -> now.withEntry(entry, head, summary, lastAttributes, copiedThrough));
+        withPieces += row.state().hasPieces() ? 1 : 0;
+        folderBytes.addAndGet(summary.folderBytes() - folderBefore);
         if (head.kind() == Head.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
             byName.remove(row);
@@ -110,12 +117,42 @@ final class Rows {
     private void remove(@Nullable Row row) {
         if (row != null) {
             liveBytes -= row.head().weight();
-            folderBytes.addAndGet(-Math.max(0, row.folderBytes));
-            withPieces -= row.hasPieces() ? 1 : 0;
-            row.kind = Head.Kind.GONE;
+            folderBytes.addAndGet(-row.summary().folderBytes());
+            withPieces -= row.state().hasPieces() ? 1 : 0;
+            mark(row, Mark.GONE);
             byName.remove(row);
             tombstones.remove(row.generation, row);
         }
+    }
+
+    /** Gives a row another head, which the files get later. Comes before anybody uses the streams. */
+    void amend(Row row, Head head) {
+        apply(row.state().entry(), head);
+    }
+
+    /** Notes that the streams without an entry after {@link #doubtedThrough} may have had events up to a position. */
+    void doubt(Position through) {
+        for (Row row : streams()) {
+            row.change(now -> now.entry() < doubtedThrough ? now.doubted(through) : now);
+        }
+    }
+
+    void mark(Row row, Mark mark) {
+        row.change(now -> now.with(mark, true));
+    }
+
+    void unmark(Row row, Mark mark) {
+        row.change(now -> now.with(mark, false));
+    }
+
+    /** Notes that the parts of a state can be read only up to some totals. Does nothing if the row has other parts by now. */
+    void lose(Row row, RowState seen, ArchiveTotals left) {
+        row.change(now -> now.hasPartsOf(seen) ? now.cutTo(left) : now);
+    }
+
+    /** Saves memory before a time without use. */
+    void rest(Row row) {
+        row.change(now -> now.atRest(copiedThrough));
     }
 
     /** Forgets what the entries so far have cost, because a compaction writes all streams anew. */
@@ -123,7 +160,7 @@ final class Rows {
         writtenBytes = 0;
         removedMs = Long.MAX_VALUE;
         synchronized (due) {
-            due.removeIf(next -> next.row.kind != Head.Kind.STREAM || next.row.dueMs != next.atMs);
+            due.removeIf(next -> next.row.kind() != Head.Kind.STREAM || next.row.dueMs != next.atMs);
         }
     }
 

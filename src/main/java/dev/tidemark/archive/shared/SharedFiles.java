@@ -103,9 +103,9 @@ public final class SharedFiles implements Folders {
         StreamRecord index = oldIndex == null ? draft(StreamName.SHARED_INDEX, generation) : oldIndex;
         SharedQueue queue = SharedQueue.over(
                 generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
-        copies.apply(entries.id()).ifPresent(queue::copiedTo);
+        copies.apply(entries.id()).ifPresent(queue.inTier()::copiedTo);
         if (there == null && options.isAuto()) {
-            queue.sortNames();
+            queue.catalog().sortNames();
             return new Opened(queue, List.of(entries, index));
         }
         data.mark(entries.storedFormat());
@@ -135,7 +135,7 @@ public final class SharedFiles implements Folders {
                         + ", a file of the shared queue, is missing. Put it back. To go on with gaps in the young streams, remove "
                         + data.path().resolve(NEEDED));
             }
-            queue.compactSoon();
+            queue.upkeep().compactSoon();
         }
     }
 

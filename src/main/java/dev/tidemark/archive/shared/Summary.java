@@ -28,7 +28,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
 
     /**
-     * The entries of the recent part. {@link Row} lists the pieces.
+     * The entries of the recent part. {@link RowState} lists the pieces.
      *
      * @param body number of the entry with the oldest excerpts; 0 if there is none
      * @param covered pieces up to this entry are outdated
@@ -125,6 +125,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
 
     boolean hasProducers() {
         return !end.producersThrough.equals(Position.ZERO);
+    }
+
+    /** Bytes of the folder, as the base has them. */
+    long folderBytes() {
+        return base == null ? 0 : base.size().bytes();
     }
 
     /** The totals where the recent part begins. */

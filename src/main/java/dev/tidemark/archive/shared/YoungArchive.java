@@ -12,6 +12,7 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ProducerBounds;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.format.RollRule;
+import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.ReaderLease;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.catalog.StreamRecord;
@@ -70,44 +71,58 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     private boolean writesFolder;
     private int smallFolds = SMALL_FOLDS;
 
-    /** @param folder null if the stream has a row */
-    YoungArchive(SharedQueue queue, StreamId id, @Nullable Row row, @Nullable ArchiveAppender folder) {
+    /** The archive of a stream whose row has had this state. */
+    YoungArchive(SharedQueue queue, StreamId id, Row row, RowState living) {
+        this.queue = queue;
+        this.id = id;
+        seen = see(row, new ArchiveParts(queue, row, id), living);
+    }
+
+    /** The archive of a stream with a folder. */
+    YoungArchive(SharedQueue queue, StreamId id, ArchiveAppender folder) {
         this.queue = queue;
         this.id = id;
         lastFolder = folder;
-        seen = row == null ? null : see(row, new ArchiveParts(queue, row, id));
     }
 
-    private static Seen see(Row row, ArchiveParts parts) {
-        byte[] encoded = row.summary;
-        return new Seen(row, parts, encoded, Summary.decode(encoded));
+    private static Seen see(Row row, ArchiveParts parts, RowState state) {
+        return new Seen(row, parts, state.encoded(), state.summary());
     }
 
     /** Null while the stream is direct. The figures stay as they were when the stream was deleted. */
     @SuppressWarnings("ReferenceEquality") // each write makes a new array
     private @Nullable Seen seen() {
         Seen known = seen;
-        if (known == null || known.row.isDirect) {
-            Row row = queue.row(id);
-            if (row == null || row.isDirect) {
-                return null;
-            }
-            Seen fresh = see(row, new ArchiveParts(queue, row, id));
-            if (row.kind != Head.Kind.STREAM) {
-                throw SharedQueue.deleted(id);
-            }
-            seen = fresh;
-            return fresh;
+        if (known == null) {
+            return findRow();
         }
-        if (known.encoded != known.row.summary) {
-            // Reads the summary before the kind; see Row.take.
-            Seen fresh = see(known.row, known.parts);
-            if (known.row.kind == Head.Kind.STREAM) {
-                seen = fresh;
-                return fresh;
-            }
+        RowState state = known.row.state();
+        if (state.is(Mark.DIRECT)) {
+            return findRow();
+        }
+        if (known.encoded != state.encoded() && state.kind() == Head.Kind.STREAM) {
+            known = see(known.row, known.parts, state);
+            seen = known;
         }
         return known;
+    }
+
+    /** A direct stream may have got another row. */
+    private @Nullable Seen findRow() {
+        Row row = queue.row(id);
+        if (row == null) {
+            return null;
+        }
+        RowState state = row.state();
+        if (state.is(Mark.DIRECT)) {
+            return null;
+        }
+        if (state.kind() != Head.Kind.STREAM) {
+            throw SharedQueue.deleted(id);
+        }
+        Seen fresh = see(row, new ArchiveParts(queue, row, id), state);
+        seen = fresh;
+        return fresh;
     }
 
     private ArchiveAppender folder() {
@@ -160,7 +175,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     public Position watermark() {
         return ask(
                 ArchiveReader::watermark,
-                now -> Position.max(now.summary.last(), Objects.requireNonNullElse(now.row.watermark, Position.ZERO)));
+                now -> Position.max(
+                        now.summary.last(),
+                        Objects.requireNonNullElse(now.row.state().watermark(), Position.ZERO)));
     }
 
     @Override
@@ -250,7 +267,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         Seen now = seen();
         if (now == null) {
             folder().open();
-        } else if (!now.row.isChecked || !now.row.isAlive()) {
+        } else if (!now.row.is(Mark.CHECKED) || !now.row.state().isAlive()) {
             now.parts.checkEnd();
         } else {
             var unused = now.parts.folder();
@@ -342,15 +359,15 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         writesFolder = false;
         Seen now = seen();
         if (now == null) {
-            queue.dropFailedEntries();
+            queue.moves.dropFailedEntries();
             return folder().prove();
         }
-        if (now.row.isFolderDoubted) {
+        if (now.row.is(Mark.FOLDER_DOUBTED)) {
             var unused = ofFolder(ArchiveAppender::prove, Position.ZERO);
-            now.row.isFolderDoubted = false;
+            queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
         if (queue.log().mayLack(now.summary.parts().newest())) {
-            now.row.isChecked = false;
+            queue.rows.unmark(now.row, Mark.CHECKED);
         }
         open();
         return readableThrough();
@@ -535,7 +552,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
                     List<Gap> before = folder.removed();
                     Position oldestEnds = folder.prune(olderThan, bytesMax, keptMs, through);
                     if (!folder.removed().equals(before)) {
-                        queue.pruned();
+                        queue.upkeep().pruned();
                     }
                     return oldestEnds;
                 },

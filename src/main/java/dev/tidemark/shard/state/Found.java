@@ -42,7 +42,7 @@ public record Found(
         }
 
         public boolean exist() {
-            return !queue.isEmpty();
+            return !queue.catalog().isEmpty();
         }
     }
 }

@@ -77,7 +77,7 @@ public final class LocalState implements ShardState {
                                         options.young(),
                                         DiskStart.writer(vertx),
                                         queue -> store.map(tier -> new UploadedQueue(tier, queue, machine.clock())));
-                                young.queue().completeIndex();
+                                young.queue().upkeep().completeIndex();
                                 return new Listed(young, new Reunion(young.queue()).of(all));
                             })
                             .compose(onDisk -> !isCompared
@@ -125,8 +125,9 @@ public final class LocalState implements ShardState {
                 taken.add(registered.id().generation());
                 return true;
             }
-            YoungStreams.Young young =
-                    registered == null ? null : queue.find(registered.id().name());
+            YoungStreams.Young young = registered == null
+                    ? null
+                    : queue.catalog().find(registered.id().name());
             return registered != null
                     && young != null
                     && young.record().createdMs() >= registered.createdMs()

@@ -367,7 +367,8 @@ public final class TakeOver {
                     Objects.requireNonNull(restore).watermarks();
             List<StreamRecord> all = watermarks.keySet().stream()
                     .filter(record -> !record.id().name().isShared())
-                    .filter(record -> !Objects.requireNonNull(young).queue().has(record.id()))
+                    .filter(record ->
+                            !Objects.requireNonNull(young).queue().catalog().has(record.id()))
                     .filter(record -> !known.result().containsKey(record.id()))
                     .toList();
             Future<?> done = Future.succeededFuture();

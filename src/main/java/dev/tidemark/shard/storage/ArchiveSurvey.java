@@ -58,7 +58,12 @@ final class ArchiveSurvey implements Orphans.Ports {
                             "the folders of idle streams can't be looked at",
                             () -> ground.vertx()
                                     .executeBlocking(
-                                            () -> ground.found().young().queue().bases(), false)
+                                            () -> ground.found()
+                                                    .young()
+                                                    .queue()
+                                                    .catalog()
+                                                    .bases(),
+                                            false)
                                     .compose(folders -> surveyIdle(
                                             directory, folders.keySet().iterator())));
         }

@@ -151,7 +151,7 @@ public class OnDisk implements Storage {
 
     /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
     void settleTombstone(StreamId stream, int stripes) {
-        young.queue().removeWithFolder(stream);
+        young.queue().changes().removeWithFolder(stream);
         ground.found().records().remove(stream);
     }
 
@@ -263,19 +263,19 @@ public class OnDisk implements Storage {
         archives.closeUnused();
         if (young.queue().exists()) {
             archives.forgetClosed(
-                    stream -> young.queue().has(stream) && !streams().isAwake(stream.name()));
+                    stream -> young.queue().catalog().has(stream) && !streams().isAwake(stream.name()));
         }
     }
 
     @Override
     public long sharedBytes() {
         SharedQueue queue = young.queue();
-        long ofAwake = queue.folderBytes() == 0
+        long ofAwake = queue.catalog().folderBytes() == 0
                 ? 0
                 : streams().view().stream()
-                        .mapToLong(stream -> queue.folderBytes(stream.id()))
+                        .mapToLong(stream -> queue.catalog().folderBytes(stream.id()))
                         .sum();
-        return queue.bytes() + Math.max(0, queue.folderBytes() - ofAwake);
+        return queue.upkeep().bytes() + Math.max(0, queue.catalog().folderBytes() - ofAwake);
     }
 
     // ---- while the shard runs
@@ -352,11 +352,11 @@ public class OnDisk implements Storage {
         public boolean mayRest(KeeperStream stream) {
             StreamId id = stream.id();
             SharedQueue queue = young.queue();
-            boolean isDirect = !queue.has(id);
+            boolean isDirect = !queue.catalog().has(id);
             if (isDirect && (!queue.writesPieces() || !stream.settings().arrivesInOrder())) {
                 return false;
             }
-            Position base = isDirect ? null : queue.base(id);
+            Position base = isDirect ? null : queue.catalog().base(id);
             if (base != null && !tierHas(id, base)) {
                 return false;
             }

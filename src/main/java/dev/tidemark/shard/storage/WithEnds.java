@@ -207,7 +207,7 @@ public final class WithEnds extends WithTier {
 
         @Override
         public Iterator<String> youngNames() {
-            return young.queue().namesFrom("");
+            return young.queue().catalog().namesFrom("");
         }
 
         @Override

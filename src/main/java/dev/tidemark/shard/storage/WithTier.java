@@ -65,7 +65,8 @@ public class WithTier extends OnDisk {
         stop = tier.newStop();
         ground.found().young().own().stream()
                 .findFirst()
-                .ifPresent(queue -> young.queue().copiedTo(new UploadedQueue(store, queue.id(), ground.clock())));
+                .ifPresent(
+                        queue -> young.queue().inTier().copiedTo(new UploadedQueue(store, queue.id(), ground.clock())));
         rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.leavable(), options.localMaxAgeMs());
     }
 
@@ -98,7 +99,7 @@ public class WithTier extends OnDisk {
 
     /** An upload of the shared queue may come before the news of a fold, so the copy is checked after the stream is noted. */
     private void awaitCopy(KeeperStream stream) {
-        if (young.queue().has(stream.id())) {
+        if (young.queue().catalog().has(stream.id())) {
             synchronized (uncopied) {
                 uncopied.add(stream);
             }
@@ -113,7 +114,7 @@ public class WithTier extends OnDisk {
     /** Forgets a stream that waits for no further upload of the shared queue. False if it waits, or was forgotten. */
     private boolean forgetIfCopied(KeeperStream stream) {
         synchronized (uncopied) {
-            return (!young.queue().has(stream.id()) || young.isCopied(stream.id(), copied()))
+            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), copied()))
                     && uncopied.remove(stream);
         }
     }
@@ -233,8 +234,8 @@ public class WithTier extends OnDisk {
         public List<TierUpload.Source> sources(LiveStream stream) {
             StreamId id = stream.id();
             List<TierUpload.Source> sources = new ArrayList<>();
-            boolean isYoung = young.queue().has(id);
-            if (!isYoung || young.queue().hasFolder(id)) {
+            boolean isYoung = young.queue().catalog().has(id);
+            if (!isYoung || young.queue().catalog().hasFolder(id)) {
                 sources.add(new TierUpload.Source(
                         id,
                         stream.settings(),
@@ -250,7 +251,7 @@ public class WithTier extends OnDisk {
 
         @Override
         public Map<StreamId, ArchiveCount> idleFolders() {
-            Map<StreamId, ArchiveCount> bases = young.queue().bases();
+            Map<StreamId, ArchiveCount> bases = young.queue().catalog().bases();
             bases.keySet().removeIf(stream -> WithTier.this.streams().isAwake(stream.name()));
             return bases;
         }
@@ -268,7 +269,7 @@ public class WithTier extends OnDisk {
 
         @Override
         public void buryInQueue(StreamId stream) {
-            young.queue().finishBurying(stream);
+            young.queue().changes().finishBurying(stream);
         }
 
         @Override
@@ -278,7 +279,7 @@ public class WithTier extends OnDisk {
 
         @Override
         public boolean continuesQueue() {
-            return young.queue().continuesCopy();
+            return young.queue().inTier().continuesCopy();
         }
 
         @Override
@@ -308,7 +309,8 @@ public class WithTier extends OnDisk {
             return ground.liveLog()
                     .delete(stream, stripes)
                     .compose(gone -> Future.fromCompletionStage(
-                            young.queue().remove(stream), ground.vertx().getOrCreateContext()))
+                            young.queue().changes().remove(stream),
+                            ground.vertx().getOrCreateContext()))
                     .compose(removed -> dropTombstone(stream));
         }
 

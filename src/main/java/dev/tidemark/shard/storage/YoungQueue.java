@@ -110,7 +110,7 @@ final class YoungQueue {
         }
         ShardIds ids = ground.ids();
         TierSync.Options tier = ground.options().tier();
-        IdleStreams all = IdleStreams.of(directory, queue, keys, ids.ids);
+        IdleStreams all = IdleStreams.of(directory, queue.catalog(), keys, ids.ids);
         all.leaveDiskAfter(tier == null ? Units.NONE : tier.localMaxAgeMs());
         idle = all;
         if (queue.exists()) {
@@ -118,7 +118,7 @@ final class YoungQueue {
         }
         Set<Generation> registered = found.young().registered();
         for (StreamRecord stream :
-                queue.streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
+                queue.catalog().streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
             all.foundAwake(stream.id().name(), registered.contains(stream.id().generation()));
         }
         ground.options().measured().forEach(this::wakeAll);
@@ -127,7 +127,7 @@ final class YoungQueue {
 
     /** Only streams that are awake have metrics. */
     private void wakeAll(String prefix) {
-        for (StreamRecord stream : queue.streamsWith(prefix)) {
+        for (StreamRecord stream : queue.catalog().streamsWith(prefix)) {
             if (!stream.id().name().isJournal() && !restsEarly(stream.id())) {
                 var unused = idle().wake(stream.id());
             }
@@ -136,7 +136,7 @@ final class YoungQueue {
 
     /** True if the operator has chosen a size for young streams, and this one has no folder. It then has no metrics and keeps no keys. */
     boolean restsEarly(StreamId stream) {
-        return !queue.options().isAuto() && !queue.hasFolder(stream);
+        return !queue.options().isAuto() && !queue.catalog().hasFolder(stream);
     }
 
     /** Lets streams become idle, and gives the end of that. */
@@ -164,12 +164,12 @@ final class YoungQueue {
 
     /** See {@link IdleRound.Archives#hasForGood}. */
     boolean hasForGood(StreamId id, SafeMark copied) {
-        return queue.isSettled(id) && isCopied(id, copied);
+        return queue.catalog().isSettled(id) && isCopied(id, copied);
     }
 
     /** True if the tier has the newest entry of a stream. */
     boolean isCopied(StreamId id, SafeMark copied) {
-        return queue.isCopied(id, copied.of(Objects.requireNonNull(queueId)));
+        return queue.inTier().isCopied(id, copied.of(Objects.requireNonNull(queueId)));
     }
 
     // ---- upkeep
@@ -209,7 +209,7 @@ final class YoungQueue {
         work.every(
                 BackgroundWork.OFTEN_MS,
                 "the tier isn't compared with folders",
-                () -> work.onWorker(queue::lookAtMoves));
+                () -> work.onWorker(queue.moves()::lookAtTier));
         for (int i = 0; i < MOVES_AT_ONCE; i++) {
             work.every(BackgroundWork.OFTEN_MS, "streams can't move to their folders", () -> {
                 Promise<Void> done = Promise.promise();
@@ -229,7 +229,7 @@ final class YoungQueue {
 
     /** Moves one stream after the other. After a failure, the next fold of that stream asks again. */
     private void moveNext(StreamDirectory streams, StreamStore store, Promise<Void> done) {
-        StreamId next = ground.work().isStopping() ? null : queue.takeDueMove();
+        StreamId next = ground.work().isStopping() ? null : queue.moves().takeDue();
         if (next == null) {
             done.complete();
             return;
@@ -262,16 +262,16 @@ final class YoungQueue {
     // ---- upkeep that blocks
 
     private void planAll() {
-        queue.sortNames();
+        queue.catalog().sortNames();
         idle().planAll();
     }
 
-    /** See {@link SharedQueue#tend}. */
+    /** See {@link QueueUpkeep#tend}. */
     private boolean tend(SafeMark prunable, long spareBytes) {
-        if (queue.takeLoss()) {
+        if (queue.upkeep().takeLoss()) {
             noteLoss();
         }
-        return queue.tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
+        return queue.upkeep().tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
     }
 
     private void noteLoss() {
@@ -287,23 +287,29 @@ final class YoungQueue {
     /** Looks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
     private void look() throws IOException {
         for (StreamRecord own : found.young().own()) {
-            if (!queue.cut().equals(Position.ZERO)) {
+            if (!queue.inTier().cut().equals(Position.ZERO)) {
                 SharedFiles.removeAside(
                         found.archive().stream(own).path(),
-                        Objects.requireNonNull(queue.entries()).earliest());
+                        Objects.requireNonNull(queue.inTier().entries()).earliest());
             }
             var unused = found.archive().look(own);
         }
-        queue.prove();
+        queue.upkeep().prove();
     }
 
     // ---- the tier, which copies the queue like one stream
 
     Optional<TierUpload.Source> source() {
-        ArchiveReader entries = queue.entries();
+        ArchiveReader entries = queue.inTier().entries();
         return entries == null || queueId == null || !queue.isAdmitted()
                 ? Optional.empty()
-                : Optional.of(new TierUpload.Source(queueId, QUEUE, () -> entries, 0, queue.cut(), queue.awaited()));
+                : Optional.of(new TierUpload.Source(
+                        queueId,
+                        QUEUE,
+                        () -> entries,
+                        0,
+                        queue.inTier().cut(),
+                        queue.inTier().awaited()));
     }
 
     /** See {@link TierSync.Ports#withYoung}. */
@@ -311,6 +317,7 @@ final class YoungQueue {
         StreamId id = queueId;
         return id == null
                 ? ofSources
-                : stream -> Position.max(queue.copiedOf(stream, ofSources.of(id), tierHas), ofSources.of(stream));
+                : stream ->
+                        Position.max(queue.inTier().copiedOf(stream, ofSources.of(id), tierHas), ofSources.of(stream));
     }
 }

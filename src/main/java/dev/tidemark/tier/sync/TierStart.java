@@ -155,7 +155,7 @@ public final class TierStart {
         ReservationFile.Reservation reserved = data.reservation().read();
         String reservation = data.reservation().text();
         try {
-            boolean isOlder = !queue.continuesCopy();
+            boolean isOlder = !queue.inTier().continuesCopy();
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.newest();
             StopMark mark = owner.newestMark(any -> true);

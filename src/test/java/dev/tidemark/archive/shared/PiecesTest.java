@@ -108,8 +108,8 @@ class PiecesTest {
                 assertEquals(0, disk.summary().parts().newestPiece());
                 assertLacksOnly(lost, events, disk.archive);
             }
-            disk.queue.tend(ID);
-            assertEquals(events.get(4).id(), disk.queue.base(ID));
+            disk.queue.moves().tend(ID);
+            assertEquals(events.get(4).id(), disk.queue.catalog().base(ID));
             assertLacksOnly(lost, events, disk.archive);
             disk.reopen(() -> {});
             assertLacksOnly(lost, events, disk.archive);
@@ -142,14 +142,14 @@ class PiecesTest {
                     List.of(noise(1, 1), noise(2, 2), noise(Sample.DAY_MS + 1, 3), noise(Sample.DAY_MS + 2, 4));
             events.subList(0, 3).forEach(event -> fold(disk.archive, List.of(event)));
             disk.move();
-            assertEquals(events.get(2).id(), disk.queue.base(ID));
+            assertEquals(events.get(2).id(), disk.queue.catalog().base(ID));
             fold(disk.archive, events.subList(3, 4));
             disk.reopen(() -> Files.delete(QueueOnDisk.rollFiles(disk.folder()).get(1)));
             assertLacksOnly(events.get(2), events, disk.archive);
             assertNotEquals(List.of(), QueueOnDisk.findings(disk.archive));
             disk.join();
             assertLacksOnly(events.get(2), events, disk.archive);
-            disk.queue.move(ID);
+            disk.queue.moves().leave(ID);
             assertLacksOnly(events.get(2), events, disk.archive);
         }
     }
@@ -162,9 +162,11 @@ class PiecesTest {
                     new Event(end, end, 4, Event.NO_TIME, false, Finish.STORED_TYPE, null, Finish.payload("done"));
             fold(disk.archive, List.of(noise(1, 1), noise(2, 2), noise(3, 3), finish));
             disk.tend();
-            assertFalse(disk.queue.has(ID));
-            disk.queue.rest(ID, Position.ZERO).join();
-            assertEquals(new Finish(end, "done"), disk.queue.find(ID.name()).finish());
+            assertFalse(disk.queue.catalog().has(ID));
+            disk.queue.changes().rest(ID, Position.ZERO).join();
+            assertEquals(
+                    new Finish(end, "done"),
+                    disk.queue.catalog().find(ID.name()).finish());
         }
     }
 

@@ -63,7 +63,7 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
         if (!queue.writesPieces()) {
             files.beginPieces(queue, opened.own());
             queue.beginPieces();
-            queue.create(RECORD).join();
+            queue.changes().create(RECORD).join();
         }
         boolean isDirect = !new Reunion(queue).of(found).streams().isEmpty();
         archive = isDirect ? queue.archive(ID, archives.stream(RECORD)) : Objects.requireNonNull(queue.archive(ID));
@@ -93,27 +93,29 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
 
     /** Extends the index, and drops the row of a direct stream. */
     void tend() {
-        while (queue.tend(stream -> copied, Position.MAX, Long.MAX_VALUE)) {
-            queue.completeIndex();
+        while (queue.upkeep().tend(stream -> copied, Position.MAX, Long.MAX_VALUE)) {
+            queue.upkeep().completeIndex();
         }
     }
 
     void join() {
-        queue.compactSoon();
+        queue.upkeep().compactSoon();
         tend();
         tend();
     }
 
     /** Does the moves and raises that are due. */
     void move() {
-        queue.lookAtMoves();
-        for (StreamId due = queue.takeDueMove(); due != null; due = queue.takeDueMove()) {
-            queue.tend(due);
+        queue.moves().lookAtTier();
+        for (StreamId due = queue.moves().takeDue();
+                due != null;
+                due = queue.moves().takeDue()) {
+            queue.moves().tend(due);
         }
     }
 
     Summary summary() {
-        return Summary.decode(Objects.requireNonNull(queue.row(ID)).summary);
+        return Objects.requireNonNull(queue.row(ID)).summary();
     }
 
     Path folder() {

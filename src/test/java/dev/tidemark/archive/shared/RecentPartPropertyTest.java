@@ -111,7 +111,7 @@ class RecentPartPropertyTest {
                 assertSamePages(disk.archive);
                 assertEquals(List.of(), QueueOnDisk.findings(disk.archive));
                 assertEquals(copy(plain), copy(disk.archive));
-                Position base = disk.queue.base(ID);
+                Position base = disk.queue.catalog().base(ID);
                 assertTrue(base == null || !base.isAfter(disk.copied), "the base is beyond the tier");
                 if (trace.size() % 25 == 0) {
                     assertRebuilds();
@@ -139,10 +139,10 @@ class RecentPartPropertyTest {
                 disk.copied = plain.watermark();
                 disk.tend();
             }
-            case LEAVE -> disk.queue.move(ID);
+            case LEAVE -> disk.queue.moves().leave(ID);
             case REST -> {
-                disk.queue.rest(ID, Position.ZERO).join();
-                disk.queue.rested(ID);
+                disk.queue.changes().rest(ID, Position.ZERO).join();
+                disk.queue.changes().rested(ID);
             }
             case REOPEN -> disk.reopen(() -> {});
         }

@@ -1,0 +1,142 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.shared.RowState.Mark;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Creates, changes and deletes the streams of a shared queue. Any thread. Futures complete on any thread, once the change is forced. */
+public final class QueueChanges {
+    private final SharedQueue queue;
+    private final Rows rows;
+
+    QueueChanges(SharedQueue queue) {
+        this.queue = queue;
+        rows = queue.rows;
+    }
+
+    public CompletableFuture<Void> create(StreamRecord record) {
+        return change(record.id(), none -> Head.of(record));
+    }
+
+    public CompletableFuture<Void> replace(StreamRecord record) {
+        return change(record.id(), head -> SharedQueue.living(head, record.id()).with(record));
+    }
+
+    public CompletableFuture<Void> note(StreamId stream, String note) {
+        return change(stream, head -> SharedQueue.living(head, stream).withNote(note));
+    }
+
+    /** Has the next fold of a young stream prove its folder, whose files aren't as they were. */
+    public void doubtFolder(StreamId stream) {
+        Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.mark(row, Mark.FOLDER_DOUBTED));
+    }
+
+    /**
+     * Prepares a stream for a time without use. A direct one gets a row if it may. Blocks; on the stream's lane.
+     *
+     * @param lostThrough end of a loss that no event follows, which the next opening must find again; {@link Position#ZERO} for none
+     */
+    public CompletableFuture<Void> rest(StreamId stream, Position lostThrough) {
+        ArchiveAppender folder = queue.findFolder(stream);
+        if (folder != null && !queue.catalog().has(stream)) {
+            queue.moves.enter(stream, folder);
+        }
+        Row row = queue.row(stream);
+        if (row == null || !row.isYoung()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (row.is(Mark.FOLDER_BEGUN) && !row.hasFolder()) {
+            // A start would take what a failed move has left for a direct stream, and its missing keys for a loss.
+            queue.folders.remove(stream);
+            rows.unmark(row, Mark.FOLDER_BEGUN);
+        }
+        new ArchiveParts(queue, row, stream).checkEnd();
+        rows.rest(row);
+        Summary now = row.summary();
+        if (queue.moves.isOpen(row, now)) {
+            queue.moves.folded(row, now);
+        }
+        Base base = now.base();
+        Base.Size size = base == null || folder == null ? null : queue.moves.size(stream, folder, now);
+        boolean doubts = now.end().finish() == null && lostThrough.isAfter(now.provenThrough());
+        if (!doubts && (base == null || size == null || size.equals(base.size()))) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return queue.writer().later(Change.ofSummary(row, before -> {
+            Base known = before.base();
+            Summary sized = known == null || size == null ? before : before.with(known.with(size));
+            return doubts ? sized.doubted(lostThrough) : sized;
+        }));
+    }
+
+    /** Notes that a stream is idle, so that its next use reads its newest part again. */
+    public void rested(StreamId stream) {
+        Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.unmark(row, Mark.CHECKED));
+    }
+
+    /** Deletes a stream. Its tombstone stays until {@link #remove}. */
+    public CompletableFuture<Void> bury(StreamId stream) {
+        return change(stream, head -> head == null ? null : head.tombstone());
+    }
+
+    /**
+     * Follows the tombstone of a folder, if the stream still has an entry. The tier may have the folder only in part, so a copy of the queue
+     * must tell of the deletion until the tier is rid of the folder: see {@link #removeWithFolder}.
+     */
+    public CompletableFuture<Void> buryWithFolder(StreamId stream) {
+        Row row = queue.row(stream);
+        if (row == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        rows.mark(row, Mark.ENDED_IN_FOLDER);
+        return bury(stream);
+    }
+
+    /** Removes the entry of a deleted stream, if there is one, before its folder's tombstone goes. Blocks. */
+    public void removeWithFolder(StreamId stream) {
+        if (queue.row(stream) != null) {
+            queue.writer()
+                    .now(Change.of(
+                            stream.name().value(),
+                            stream.generation().number(),
+                            head -> head == null ? null : head.gone(queue.wallMs())));
+        }
+    }
+
+    /** Writes the tombstone that {@link #buryWithFolder} couldn't. Blocks. Comes before the tier loses the folder. */
+    public void finishBurying(StreamId stream) {
+        Row row = queue.row(stream);
+        if (row != null
+                && row.is(Mark.ENDED_IN_FOLDER)
+                && (row.kind() == Head.Kind.STREAM || row.is(Mark.LACKS_TOMBSTONE))) {
+            queue.writer().now(Change.of(row.name, row.generation, head -> head == null ? null : head.tombstone()));
+            rows.unmark(row, Mark.LACKS_TOMBSTONE);
+        }
+    }
+
+    /** Removes what a failed move has left of a deleted stream without a folder. Blocks. Comes before {@link #remove}. */
+    public void removeFailedMove(StreamId stream) {
+        Row row = queue.row(stream);
+        if (row != null && row.is(Mark.FOLDER_BEGUN)) {
+            queue.folders.remove(stream);
+        }
+    }
+
+    /** Takes a stream or its tombstone out of the queue. No error if there is neither. */
+    public CompletableFuture<Void> remove(StreamId stream) {
+        return queue.row(stream) == null
+                ? CompletableFuture.completedFuture(null)
+                : change(stream, head -> head == null ? null : head.gone(queue.wallMs()));
+    }
+
+    private CompletableFuture<Void> change(StreamId stream, Function<@Nullable Head, @Nullable Head> next) {
+        return queue.writer()
+                .later(Change.of(stream.name().value(), stream.generation().number(), next));
+    }
+}

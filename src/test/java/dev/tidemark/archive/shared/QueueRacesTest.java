@@ -1,0 +1,202 @@
+package dev.tidemark.archive.shared;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.tidemark.archive.shared.QueueScene.Device;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Waiting;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Runs each pair of steps on one stream, in both orders, with the first held at each point of a {@link Race}. Reads are whole during the race,
+ * after it, and after a restart.
+ */
+@Timeout(value = Waiting.TEST_DEADLINE_S, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class QueueRacesTest {
+    private static final int YOUNG_BYTES = 600;
+    private static final int SMALL = 300;
+    private static final int TINY = 5;
+
+    /** The stream before the race. */
+    enum Shape {
+        /** Format 6, where each fold writes a body. */
+        BODY,
+        /** A body and pieces, whose first move is due. */
+        PIECES,
+        /** The folder is ahead of the base, and a piece follows. The raise is due. */
+        MOVED,
+        /** A base, a body and pieces, whose move is due. */
+        BASE,
+        /** The folder has all, and the row is about to go. */
+        DIRECT
+    }
+
+    enum Step {
+        READ,
+        READ_BACKWARDS,
+        FOLD,
+        FOLD_OF_ANOTHER,
+        /** The stream becomes direct. */
+        LARGE_FOLD,
+        MOVE,
+        /** A direct stream gets a row. */
+        REST,
+        CHANGE,
+        COMPACTION,
+        DELETION,
+        /** The read of a backup. */
+        COPY;
+
+        boolean beginsOnLane() {
+            return Set.of(FOLD, LARGE_FOLD, MOVE, REST, CHANGE, DELETION).contains(this);
+        }
+    }
+
+    private static final Set<Step> IN_MEMORY = EnumSet.complementOf(EnumSet.of(Step.COPY));
+
+    private final Race race = new Race();
+    private QueueScene scene;
+    private Device device;
+    private Device another;
+
+    private void begin(Medium medium, Shape shape) {
+        QueueOptions options = new QueueOptions(YOUNG_BYTES, 60_000, 1 << 20);
+        scene = new QueueScene(medium, race, shape == Shape.BODY ? options : options.forNewData());
+        another = scene.create(1).get(0);
+        another.fold(TINY);
+        create(shape);
+    }
+
+    private void create(Shape shape) {
+        device = scene.create(1).get(0);
+        IntStream.range(0, 3).forEach(n -> device.fold(shape == Shape.BODY ? TINY : SMALL));
+        switch (shape) {
+            case BODY, PIECES -> {}
+            case MOVED -> {
+                scene.tierHasFolders = false;
+                device.move();
+                device.fold(TINY);
+                scene.tierHasFolders = true;
+                assertEquals(Position.ZERO, scene.queue.catalog().base(device.id));
+            }
+            case BASE -> {
+                device.move();
+                assertEquals(device.last(), scene.queue.catalog().base(device.id));
+                IntStream.range(0, 3).forEach(n -> device.fold(SMALL));
+            }
+            case DIRECT -> take(Step.LARGE_FOLD);
+        }
+        assertEquals(shape != Shape.DIRECT, scene.queue.catalog().has(device.id));
+    }
+
+    private void take(Step step) {
+        switch (step) {
+            case READ -> device.read(true, 4);
+            case READ_BACKWARDS -> device.read(false, 2);
+            case COPY -> device.copy();
+            case FOLD -> device.fold(TINY);
+            case FOLD_OF_ANOTHER -> another.fold(TINY);
+            case LARGE_FOLD -> device.fold(YOUNG_BYTES + 1);
+            case MOVE -> device.move();
+            case REST -> device.rest();
+            case CHANGE -> device.change();
+            case COMPACTION -> scene.compact();
+            case DELETION -> device.delete();
+        }
+    }
+
+    /** Skips the points at which the second step would only wait for the lane. */
+    private void atEachPoint(Runnable before, Step first, List<Step> second, Runnable after) {
+        boolean needsLane = second.get(0).beginsOnLane();
+        boolean wasHeld = true;
+        for (int point = 0; wasHeld; point++) {
+            before.run();
+            Predicate<String> isNext = Race.number(point);
+            try {
+                wasHeld = race.run(
+                        () -> take(first),
+                        name -> !(needsLane && device.isOnLane()) && isNext.test(name),
+                        () -> second.forEach(this::take));
+                after.run();
+            } catch (RuntimeException | AssertionError e) {
+                throw new AssertionError(
+                        second + " while " + first + " is at point " + point + ", " + race.heldAt + ": " + e, e);
+            }
+        }
+    }
+
+    private void inMemory(Shape shape, Step first, Step... second) {
+        atEachPoint(() -> begin(new Medium.InMemory(), shape), first, List.of(second), () -> {
+            scene.check();
+            scene.tend(Long.MAX_VALUE);
+            take(Step.FOLD);
+            scene.restart();
+            scene.check();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachPairLeavesTheStreamWhole(Shape shape) {
+        for (Step first : IN_MEMORY) {
+            IN_MEMORY.forEach(second -> inMemory(shape, first, second));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aReadOutlastsTheEntriesThatItBeganWith(Shape shape) {
+        for (Step read : List.of(Step.READ, Step.READ_BACKWARDS)) {
+            for (Step outdates : List.of(Step.FOLD, Step.MOVE, Step.LARGE_FOLD, Step.DELETION)) {
+                inMemory(shape, read, outdates, Step.COMPACTION);
+            }
+            inMemory(shape, read, Step.LARGE_FOLD, Step.COMPACTION, Step.REST, Step.FOLD);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aJoinKeepsWhatCameAfterItsRead(Shape shape) {
+        inMemory(shape, Step.COMPACTION, Step.MOVE, Step.FOLD, Step.FOLD);
+        inMemory(shape, Step.COMPACTION, Step.LARGE_FOLD, Step.REST, Step.FOLD);
+    }
+
+    /** Only real files can be closed or removed under a reader. */
+    @ParameterizedTest
+    @CsvSource({
+        "READ,COMPACTION",
+        "READ,MOVE",
+        "READ,DELETION",
+        "COPY,MOVE",
+        "COPY,DELETION",
+        "COMPACTION,READ",
+        "MOVE,READ",
+        "FOLD,READ",
+        "DELETION,READ"
+    })
+    void readsOfFilesAreWhole(Step first, Step second, @TempDir Path dir) throws IOException {
+        try (Medium.InFiles files = new Medium.InFiles(dir, race)) {
+            begin(files, Shape.PIECES);
+            atEachPoint(
+                    () -> {
+                        device.delete();
+                        create(Shape.BASE);
+                    },
+                    first,
+                    List.of(second),
+                    () -> device.check());
+            scene.check();
+        }
+    }
+}
