@@ -1,14 +1,16 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.shard.FormatMarks;
+import dev.tidemark.shard.Machine;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,19 +19,23 @@ import org.slf4j.LoggerFactory;
  * Begins a newer stored format in a cluster, once all living nodes read it. The marks in the shards' folders keep an older node that was only
  * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
  */
-public final class ClusterFormat implements FormatMarks.Places {
+public final class ClusterFormat implements FormatGate {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFormat.class);
     /** Shards move one by one after a node has joined. So many looks may pass until one finds all of them served. */
     private static final int LOOKS_MAX = 100;
 
-    private static final long LOOK_NS = 50_000_000;
+    private static final long LOOK_MS = 50;
 
+    private final Machine machine;
+    private final FormatMarks marks;
     private final String tierUrl;
     private final Path scratch;
     private volatile @Nullable Node node;
 
     /** @param data the directory of the node */
-    public ClusterFormat(String tierUrl, Path data) {
+    public ClusterFormat(Machine machine, String tierUrl, Path data) {
+        this.machine = machine;
+        marks = new FormatMarks(machine.vertx(), this::mark);
         this.tierUrl = tierUrl;
         scratch = data.resolve("format.part");
     }
@@ -41,7 +47,7 @@ public final class ClusterFormat implements FormatMarks.Places {
 
     /** The format of the cluster's data. Blocks. */
     int stored() throws IOException {
-        ObjectStore tier = StoreUrl.parse(tierUrl).open();
+        ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (tier.list("cluster/").isEmpty()) {
             throw new IOException("the tier is empty: perhaps its disk isn't mounted");
         }
@@ -49,36 +55,43 @@ public final class ClusterFormat implements FormatMarks.Places {
     }
 
     @Override
-    public void mark(int format) throws IOException {
-        ObjectStore tier = StoreUrl.parse(tierUrl).open();
+    public Future<Void> begin(int format) {
+        return begin(format, LOOKS_MAX);
+    }
+
+    private Future<Void> begin(int format, int looksLeft) {
+        return marks.begin(format).recover(failure -> awaitOwners(format, looksLeft, failure));
+    }
+
+    /** Tries again once all shards are served, if only that was missing. A failure of the tier has a cause. */
+    private Future<Void> awaitOwners(int format, int looksLeft, Throwable failure) {
+        if (looksLeft == 0
+                || !(failure instanceof Problem refused && refused.kind().retryable())
+                || failure.getCause() != null) {
+            return Future.failedFuture(failure);
+        }
+        return machine.vertx()
+                .timer(LOOK_MS)
+                .transform(later -> later.failed()
+                        ? Future.failedFuture(failure)
+                        : Objects.requireNonNull(node).areServed()
+                                ? begin(format, looksLeft - 1)
+                                : awaitOwners(format, looksLeft - 1, failure));
+    }
+
+    /** Blocks. */
+    private void mark(int format) throws IOException {
+        ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (FormatMark.of(tier) >= format) {
             return;
         }
         Node own = Objects.requireNonNull(node);
-        awaitOwners(own, format);
+        own.requireFormat(format);
         for (int shard = 0; shard < own.shards(); shard++) {
             FormatMark.write(
-                    StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard)))
-                            .open(),
-                    format,
-                    scratch);
+                    machine.store(StoreUrl.parse(StoreUrl.below(tierUrl, LocalShards.folder(shard)))), format, scratch);
         }
         FormatMark.write(tier, format, scratch);
         LOG.info("the cluster has format {} from now on; nodes that don't know it can't join", format);
-    }
-
-    /** Blocks. */
-    private static void awaitOwners(Node own, int format) {
-        for (int looks = 1; ; looks++) {
-            try {
-                own.requireFormat(format);
-                return;
-            } catch (Problem refused) {
-                if (!refused.kind().retryable() || looks == LOOKS_MAX) {
-                    throw refused;
-                }
-                LockSupport.parkNanos(LOOK_NS);
-            }
-        }
     }
 }

@@ -18,11 +18,11 @@ import java.util.function.Supplier;
  * @param main the instance of everything else
  */
 public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe probe) {
-    public static Future<HeartbeatThread> start(Vertx own, Vertx main) {
+    public static Future<HeartbeatThread> start(Vertx own, Vertx main, Supplier<Probe> probe) {
         Promise<HeartbeatThread> started = CallerContext.of(main).promise();
         newContext(own)
                 .runOnContext(there ->
-                        started.complete(new HeartbeatThread(own, main, new VertxLoops(own).loop(), Probe.tcp(own))));
+                        started.complete(new HeartbeatThread(own, main, new VertxLoops(own).loop(), probe.get())));
         return started.future();
     }
 

@@ -3,7 +3,6 @@ package dev.tidemark.cluster;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.FormatGate;
-import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
@@ -101,7 +100,7 @@ public final class LocalShards implements ShardHost {
         vertx = machine.vertx();
         this.settings = settings;
         clock = machine.clock();
-        directories = new ShardDirectories(vertx, data, count, settings, this::isUsed, clock);
+        directories = new ShardDirectories(machine, data, count, settings, this::isUsed);
     }
 
     /** The server of a shard under one epoch. */
@@ -140,15 +139,6 @@ public final class LocalShards implements ShardHost {
     /** The name of a shard's folder, in a node's directory and in the tier. */
     public static String folder(int shard) {
         return ClusterTier.folder(shard);
-    }
-
-    /** The memory that the shards share with the rest of the node. */
-    public MemoryPool memory() {
-        return machine.memory();
-    }
-
-    public Machine machine() {
-        return machine;
     }
 
     public Map<Integer, Backend> served() {

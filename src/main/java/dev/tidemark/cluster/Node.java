@@ -9,15 +9,16 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,10 +111,8 @@ public final class Node implements ShardMap {
     }
 
     /** A new id for a process: {@code cluster.node} and a random end. So a restarted process is a new node. */
-    public static String newId(String name) {
-        byte[] random = new byte[4];
-        new SecureRandom().nextBytes(random);
-        return name + "-" + HexFormat.of().formatHex(random);
+    public static String newId(String name, Random random) {
+        return name + "-" + HexFormat.of().toHexDigits(random.nextInt());
     }
 
     /** Names this node's address for clients. */
@@ -505,6 +504,11 @@ public final class Node implements ShardMap {
     /** See {@link Picture#requireFormat}. */
     public void requireFormat(int format) {
         picture.requireFormat(format);
+    }
+
+    /** True if each shard has a server, for all this node knows. */
+    public boolean areServed() {
+        return IntStream.range(0, shards()).allMatch(shard -> url(shard) != null);
     }
 
     String id() {

@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.DiskWatch;
+import dev.tidemark.shard.Machine;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -33,17 +34,12 @@ final class ShardDirectories {
 
     /** @param isUsed is asked about a shard's number and one of its directories; any thread */
     ShardDirectories(
-            Vertx vertx,
-            Path data,
-            int count,
-            LocalShards.Settings settings,
-            BiPredicate<Integer, Path> isUsed,
-            Clock clock) {
-        this.vertx = vertx;
+            Machine machine, Path data, int count, LocalShards.Settings settings, BiPredicate<Integer, Path> isUsed) {
+        vertx = machine.vertx();
         this.count = count;
         this.settings = settings;
         this.isUsed = isUsed;
-        this.clock = clock;
+        clock = machine.clock();
         sweepAtNs = clock.monotonicNs();
         disk = new DiskWatch(
                 data,
@@ -52,7 +48,7 @@ final class ShardDirectories {
                 null,
                 () -> 0,
                 (bytes, why) -> {},
-                directory -> DiskWatch.Space.of(Disk.REAL, directory));
+                directory -> DiskWatch.Space.of(machine.disk(), directory));
     }
 
     /** See {@link ShardHost#trouble}. */

@@ -13,6 +13,20 @@ public interface ClusterTable {
     /** Gives a shard to a node under the next epoch, if its epoch is still {@code epoch} (0: no row yet). Returns the row as it is then. */
     Future<Owner> give(int shard, long epoch, String node);
 
+    /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
+    Future<String> agree(String terms);
+
+    /** Writes down the cluster's id, unless somebody did that before. Returns the id that counts. */
+    Future<String> identify(String id);
+
+    /** The id of the cluster whose events this Redis has; empty if none is known. */
+    default Future<String> id() {
+        return identify("");
+    }
+
+    /** Closes the connection. Later calls fail. */
+    Future<Void> close();
+
     /**
      * The whole table.
      *

@@ -9,8 +9,8 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.runtime.EventLoop;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +43,7 @@ final class Relay {
     final Key key;
     final Places places;
     /** Changed under the lock of {@link Relays}. */
-    final Map<EventLoop, Branch> branches = new ConcurrentHashMap<>();
+    final List<Branch> branches = new CopyOnWriteArrayList<>();
 
     private final Relays relays;
     private final EventLoop loop;
@@ -177,13 +177,13 @@ final class Relay {
     }
 
     private void tellBranches() {
-        branches.values().forEach(Branch::request);
+        branches.forEach(Branch::request);
     }
 
     /** The number below which all branches have offered all parcels. */
     private long offered() {
         long least = Long.MAX_VALUE;
-        for (Branch branch : branches.values()) {
+        for (Branch branch : branches) {
             least = Math.min(least, branch.offered());
         }
         return least;

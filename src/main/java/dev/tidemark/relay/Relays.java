@@ -44,8 +44,8 @@ public final class Relays {
         /** Divisor of {@code memory.max}: the rings may take one such part. */
         private static final int MEMORY_PART = 8;
 
-        public static Options of(long memoryMax, int shards) {
-            return new Options(memoryMax / MEMORY_PART, 4 << 20, shards, 8, ReadPace.DEFAULT);
+        public static Options of(long memoryMax, int shards, ReadPace pace) {
+            return new Options(memoryMax / MEMORY_PART, 4 << 20, shards, 8, pace);
         }
     }
 
@@ -109,10 +109,13 @@ public final class Relays {
             }
             relays.put(key, relay);
         }
-        Branch branch = relay.branches.get(loop);
+        Branch branch = relay.branches.stream()
+                .filter(one -> one.loop.equals(loop))
+                .findAny()
+                .orElse(null);
         if (branch == null) {
             branch = new Branch(relay, loop, clock, pace);
-            relay.branches.put(loop, branch);
+            relay.branches.add(branch);
             // Until its first round, the branch counts as one that has offered nothing.
             branch.request();
         }
@@ -125,7 +128,7 @@ public final class Relays {
             return;
         }
         Relay relay = branch.relay;
-        relay.branches.remove(branch.loop);
+        relay.branches.remove(branch);
         if (relay.branches.isEmpty()) {
             forget(relay);
             relay.close();

@@ -7,8 +7,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +20,10 @@ public final class ServedShard {
 
     private final Map<Class<?>, Object> calls;
 
-    /** The results that callers wait for. */
-    private final Set<Promise<?>> open = ConcurrentHashMap.newKeySet();
+    /** The results that callers wait for, by number. So the order in which they fail is the same in each run. */
+    private final Map<Long, Promise<?>> open = new ConcurrentHashMap<>();
+
+    private final AtomicLong numbers = new AtomicLong();
 
     private volatile boolean left;
 
@@ -55,7 +57,7 @@ public final class ServedShard {
     /** Ends the calls under way, because a shard that stops may never answer them. */
     public void leave() {
         left = true;
-        open.forEach(result -> result.tryFail(AWAY));
+        open.values().forEach(result -> result.tryFail(AWAY));
     }
 
     /** Runs a call. The result comes on the caller's context. */
@@ -67,16 +69,17 @@ public final class ServedShard {
         }
         Future<?> called = operation.invoke(target, arguments);
         Promise<Object> result = callers.promise();
+        Long number = numbers.incrementAndGet();
         if (!called.isComplete()) {
-            open.add(result);
+            open.put(number, result);
         }
         called.onComplete(done -> {
-            open.remove(result);
+            open.remove(number);
             var unused =
                     done.succeeded() ? result.tryComplete(done.result()) : result.tryFail(left ? AWAY : done.cause());
         });
         if (left) {
-            open.remove(result);
+            open.remove(number);
             result.tryFail(AWAY);
         }
         return result.future();
@@ -90,14 +93,15 @@ public final class ServedShard {
     Future<?> callOnce(
             Operation operation, @Nullable Object[] arguments, CallerContext callers, Supplier<Future<?>> patience) {
         Promise<Void> leaving = Promise.promise();
-        open.add(leaving);
+        Long number = numbers.incrementAndGet();
+        open.put(number, leaving);
         if (left) {
-            open.remove(leaving);
+            open.remove(number);
             return Future.failedFuture(AWAY);
         }
         Promise<Object> result = callers.promise();
         operation.invoke(own(operation.owner()), arguments).onComplete(done -> {
-            open.remove(leaving);
+            open.remove(number);
             var unused = done.succeeded()
                     ? result.tryComplete(done.result())
                     : result.tryFail(left && storedNothing(done.cause()) ? AWAY : done.cause());

@@ -54,6 +54,15 @@ public final class StartSteps {
         return stopping;
     }
 
+    /** Runs a task after a pause, unless a stop has begun by then. Workers end before timers do. */
+    public void later(long pauseMs, Runnable task) {
+        vertx.setTimer(pauseMs, timer -> {
+            if (!stopping) {
+                task.run();
+            }
+        });
+    }
+
     /** Passes a step's result on to the next step, unless a stop was asked for meanwhile. */
     public <T> Future<T> unlessStopping(T passed) {
         return stopping

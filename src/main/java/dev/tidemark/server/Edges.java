@@ -214,22 +214,17 @@ final class Edges {
 
     /**
      * Looks at the files again and again, on a worker, until the server stops. Its workers end before its timers do.
-     *
-     * @param alsoLook another look at the disk, in the same beat
      */
-    void watchFiles(BooleanSupplier stopping, Runnable alsoLook) {
+    void watchFiles(BooleanSupplier stopping) {
         Beats.next(vertx.getOrCreateContext(), FILES_LOOK_MS, () -> {
             if (stopping.getAsBoolean()) {
                 return;
             }
-            Runnable look = () -> {
-                alsoLook.run();
-                lookAtFiles();
-            };
-            vertx.executeBlocking(Executors.callable(look), false)
+
+            vertx.executeBlocking(Executors.callable(this::lookAtFiles), false)
                     .onFailure(
                             failure -> LOG.warn("tokens and certificates can't be read again: {}", failure.toString()))
-                    .onComplete(looked -> watchFiles(stopping, alsoLook));
+                    .onComplete(looked -> watchFiles(stopping));
         });
     }
 

@@ -1,26 +1,19 @@
 package dev.tidemark.server;
 
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.ShardPlaces;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.shard.Machine;
 
 /** Puts the relays of a node together. */
 final class NodeRelays {
     private NodeRelays() {}
 
     /** @param memoryMax {@code memory.max}, of which the rings take a part */
-    static Relays of(
-            Upstream upstream,
-            ShardPlaces places,
-            MemoryPool memory,
-            long memoryMax,
-            EventLoop.Current loops,
-            Clock clock) {
+    static Relays of(Upstream upstream, ShardPlaces places, Machine machine, long memoryMax, EventLoop.Current loops) {
         Relays.Owners owners = new Relays.Owners() {
             @Override
             public boolean isServed(StreamName name) {
@@ -35,10 +28,10 @@ final class NodeRelays {
         return new Relays(
                 upstream,
                 owners,
-                Relays.Options.of(memoryMax, places.shards()),
-                memory.newShare(),
-                memory.clients,
+                Relays.Options.of(memoryMax, places.shards(), machine.pace()),
+                machine.memory().newShare(),
+                machine.memory().clients,
                 loops,
-                clock);
+                machine.clock());
     }
 }

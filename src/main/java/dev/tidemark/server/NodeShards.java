@@ -1,44 +1,35 @@
 package dev.tidemark.server;
 
 import dev.tidemark.backend.Health;
-import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
-import dev.tidemark.keeper.MemoryPool;
-import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
-import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /** Gives the shards of a node their options and their health checks. */
-record NodeShards(Vertx vertx, Configuration configuration, Clock clock, BooleanSupplier isNewCluster)
+record NodeShards(
+        Vertx vertx,
+        Configuration configuration,
+        Clock clock,
+        BooleanSupplier isNewCluster,
+        UnaryOperator<ShardOptions> scale)
         implements LocalShards.Settings {
     NodeShards(Vertx vertx, Configuration configuration, Clock clock) {
-        this(vertx, configuration, clock, () -> false);
-    }
-
-    /** The host for them. */
-    LocalShards newHost(FormatGate formats) {
-        return new LocalShards(
-                new RealMachine(
-                        vertx, clock, new MemoryPool(ClientMemory.ofHeap(vertx, configuration.limits(), clock))),
-                configuration.get(ConfigurationKey.DATA),
-                configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                this,
-                formats);
+        this(vertx, configuration, clock, () -> false, UnaryOperator.identity());
     }
 
     @Override
     public ShardOptions options(int shard, long epoch) {
-        return new ShardSettings(configuration, isNewCluster.getAsBoolean()).ofNode(shard, epoch);
+        return scale.apply(new ShardSettings(configuration, isNewCluster.getAsBoolean()).ofNode(shard, epoch));
     }
 
     /** The node itself tells of the process, and of tokens and certificates. */

@@ -65,7 +65,7 @@ public final class Server {
                 + (configuration.isNode() ? 0 : Runtime.getRuntime().availableProcessors() + LOOPS_BESIDES));
         this.configuration = configuration;
         this.service = configuration.isNode()
-                ? new ClusterNode(vertx, vertx(1), configuration, clock)
+                ? new NodeService(vertx, vertx(1), configuration, clock)
                 : new SingleServer(vertx, configuration, clock);
     }
 

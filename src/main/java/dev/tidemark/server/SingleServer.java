@@ -73,7 +73,7 @@ final class SingleServer extends Service {
                 })
                 .onSuccess(warm -> {
                     shard.beginWork();
-                    edges.watchFiles(steps::areStopping, () -> {});
+                    edges.watchFiles(steps::areStopping);
                     HeapReturn.every(
                             configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
                             vertx,

@@ -7,6 +7,7 @@ import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.read.ReadPace;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -42,6 +43,11 @@ public interface Machine {
 
     /** Number of streams, of all shards together, from which {@code archive.young_bytes: auto} begins the shared queue. */
     int fleetStreams();
+
+    /** The sizes of subscribers' batches, and how far subscribers may lag. */
+    default ReadPace pace() {
+        return ReadPace.DEFAULT;
+    }
 
     /** The disk of the archives. */
     Disk disk();

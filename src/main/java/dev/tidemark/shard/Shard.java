@@ -22,7 +22,6 @@ import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.ManagedLiveLog;
-import dev.tidemark.read.ReadPace;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
@@ -217,7 +216,7 @@ public final class Shard {
                 storage.folds()::status,
                 sources::behind,
                 clock);
-        return new StreamReads(ports, ReadPace.DEFAULT, machine.memory().clients);
+        return new StreamReads(ports, machine.pace(), machine.memory().clients);
     }
 
     private ShardGroups groups(MemoryPool memory, CallerContext callers) {

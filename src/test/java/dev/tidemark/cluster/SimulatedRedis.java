@@ -125,6 +125,21 @@ final class SimulatedRedis {
     ClusterTable table(Supplier<Boolean> cut, LongSupplier skewMs) {
         return new ClusterTable() {
             @Override
+            public Future<String> agree(String terms) {
+                return Future.succeededFuture(terms);
+            }
+
+            @Override
+            public Future<String> identify(String id) {
+                return Future.succeededFuture(id);
+            }
+
+            @Override
+            public Future<Void> close() {
+                return Future.succeededFuture();
+            }
+
+            @Override
             public Future<Rows> beat(String node, @Nullable String line) {
                 return call(cut, () -> {
                     if (nodes.remove(node) != null && line == null) {

@@ -23,7 +23,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.VertxInternal;
-import io.vertx.core.net.NetSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -353,10 +352,10 @@ class LinkTest {
     void aFrameOfAnImpossibleLengthEndsItsLinkAlone() {
         second.take(first);
         Promise<Void> closed = Promise.promise();
-        NetSocket socket = await(first.dialer
-                .dial(Objects.requireNonNull(first.places.url))
-                .map(open -> open.socket().exceptionHandler(reset -> {}).closeHandler(closed::complete)));
-        await(socket.write(Buffer.buffer().appendInt(Integer.MAX_VALUE)));
+        await(first.dialer.dial(Objects.requireNonNull(first.places.url)).onSuccess(link -> {
+            link.start(bytes -> {}, () -> {}, closed::complete);
+            link.write(Buffer.buffer().appendInt(Integer.MAX_VALUE));
+        }));
         await(closed.future());
         assertEquals("second greets you", await(first.calls.greet("you")));
     }

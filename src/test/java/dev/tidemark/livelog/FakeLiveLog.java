@@ -176,6 +176,10 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         dropConnections();
     }
 
+    synchronized boolean isAway() {
+        return away;
+    }
+
     public synchronized void back() {
         away = false;
     }
@@ -375,6 +379,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     /** The commands since the last call, as in {@link #trace}. */
     public synchronized List<String> takeTrace() {
+        if (trace.isEmpty()) {
+            return List.of();
+        }
         List<String> taken = trace();
         trace.clear();
         return taken;
@@ -526,6 +533,14 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
             registry.computeIfPresent(stream.name(), (name, text) -> isOf(generation, text) ? null : text);
             return null;
         });
+    }
+
+    /** The texts whose names begin with a prefix, by the rest of their names. */
+    Map<String, String> fields(String prefix) {
+        Map<String, String> fields = new TreeMap<>();
+        texts.subMap(prefix, prefix + Character.MAX_VALUE)
+                .forEach((name, text) -> fields.put(name.substring(prefix.length()), text));
+        return fields;
     }
 
     void dropEnd(StreamId stream) {

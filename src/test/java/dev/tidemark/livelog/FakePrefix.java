@@ -6,17 +6,17 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.livelog.redis.SimulatedClaim;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** One owner's use of a {@link FakeLiveLog}, with the claim that shuts earlier owners out. Passes {@link PrefixContract}. One thread. */
+/** One owner's use of a {@link FakeLiveLog}, with the real claim that shuts earlier owners out. Passes {@link PrefixContract}. One thread. */
 public final class FakePrefix implements LiveLog {
     static final String END = "end:";
     private static final String TOMBSTONE = "tombstone:";
@@ -36,11 +36,12 @@ public final class FakePrefix implements LiveLog {
 
     private final FakeLiveLog redis;
     private final Reported reported;
-    private final long epoch;
+    /** Null for a single server. */
+    private final SimulatedClaim claim;
+
     private final Replicas replicas;
     private final DurationHistogram commandTimes = new DurationHistogram();
-    private long othersClaim;
-    private boolean fenced;
+    private String written = "";
     private boolean closed;
     private BooleanSupplier mayPack = () -> false;
 
@@ -48,7 +49,7 @@ public final class FakePrefix implements LiveLog {
     public FakePrefix(FakeLiveLog redis, Reported reported, long epoch, Replicas replicas) {
         this.redis = redis;
         this.reported = reported;
-        this.epoch = epoch;
+        claim = epoch == 0 ? null : new SimulatedClaim("here", epoch, new OwnerKey());
         this.replicas = replicas;
     }
 
@@ -57,16 +58,39 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<RedisFacts> open(boolean takePrefix) {
         return connectAhead().compose(connected -> {
-            othersClaim = Long.parseLong(redis.texts.getOrDefault(CLAIM, "0"));
-            if (epoch > 0 && othersClaim >= epoch) {
+            if (claim == null) {
+                new OwnerKey().endConnections();
+            } else if (!claim.take()) {
                 return Future.failedFuture(
                         new LiveLogException(LiveLogException.Kind.REFUSED, "the prefix has a later owner"));
             }
-            redis.texts.put(CLAIM, Long.toString(epoch));
-            redis.dropConnections();
-            redis.forgetLate();
+
             return Future.succeededFuture(present());
         });
+    }
+
+    /** False if Redis names another owner, whether this one knows that or not. */
+    public boolean hasClaim() {
+        return written.equals(redis.texts.getOrDefault(CLAIM, written)) && !isFenced();
+    }
+
+    private final class OwnerKey implements SimulatedClaim.Redis {
+        @Override
+        public String owner() {
+            return redis.texts.getOrDefault(CLAIM, "");
+        }
+
+        @Override
+        public void writeOwner(String value) {
+            written = value;
+            redis.texts.put(CLAIM, value);
+        }
+
+        @Override
+        public void endConnections() {
+            redis.dropConnections();
+            redis.forgetLate();
+        }
     }
 
     /** Sends a command if the prefix is ours, or nobody's. */
@@ -74,12 +98,7 @@ public final class FakePrefix implements LiveLog {
         if (closed) {
             return Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_SENT, "the live log is closed"));
         }
-        if (!fenced) {
-            long found = Long.parseLong(redis.texts.computeIfAbsent(CLAIM, none -> Long.toString(epoch)));
-            fenced = found != epoch;
-            othersClaim = fenced ? found : othersClaim;
-        }
-        return !fenced
+        return claim == null || (!claim.isFenced() && written.equals(redis.texts.get(CLAIM))) || claim.check()
                 ? command.get()
                 : connectAhead()
                         .compose(connected -> Future.failedFuture(
@@ -112,12 +131,6 @@ public final class FakePrefix implements LiveLog {
                 List.of());
     }
 
-    private Map<String, String> fields(String prefix) {
-        Map<String, String> fields = new TreeMap<>();
-        below(prefix).forEach((name, text) -> fields.put(name.substring(prefix.length()), text));
-        return fields;
-    }
-
     private Map<String, String> below(String prefix) {
         return redis.texts.subMap(prefix, prefix + Character.MAX_VALUE);
     }
@@ -140,7 +153,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public long claimBefore() {
-        return othersClaim;
+        return claim == null ? 0 : claim.othersClaim();
     }
 
     @Override
@@ -150,17 +163,17 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public boolean isFenced() {
-        return fenced;
+        return claim != null && claim.isFenced();
     }
 
     @Override
     public boolean isTaken() {
-        return fenced;
+        return isFenced();
     }
 
     @Override
     public boolean isUndone() {
-        return fenced && othersClaim < epoch;
+        return claim != null && claim.isUndone();
     }
 
     @Override
@@ -292,7 +305,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Collection<String>> tombstones() {
-        return ask("tombstones", () -> fields(TOMBSTONE).values());
+        return ask("tombstones", () -> redis.fields(TOMBSTONE).values());
     }
 
     @Override
@@ -337,7 +350,7 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public Future<Map<String, String>> all() {
-            return ask("ends", () -> fields(END));
+            return ask("ends", () -> redis.fields(END));
         }
 
         @Override

@@ -13,6 +13,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
@@ -21,6 +22,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
+import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
@@ -128,7 +130,12 @@ class ShardIT {
                             data.resolve("tier").toUri().toString()),
                     Configuration.Start.NORMAL);
             node = new NodeShards(vertx, configuration, clock);
-            shards = node.newHost(format -> Future.succeededFuture());
+            shards = new LocalShards(
+                    new RealMachine(vertx, clock, new MemoryPool()),
+                    configuration.get(ConfigurationKey.DATA),
+                    configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                    node,
+                    format -> Future.succeededFuture());
             hosts.add(shards);
         }
 

@@ -180,10 +180,6 @@ final class Faults {
         world.redis.restore(older == null ? new FakeLiveLog().image() : older);
         model.lose(false);
         site.trouble(0);
-        // Other nodes see the heartbeats go back. They are gone too if Redis was emptied while no owner ran.
-        if (older != null || site.isServed()) {
-            site.doubtedUntilMs = Math.max(world.time.elapsedMs(), redisTroubledUntilMs) + 5_000;
-        }
     }
 
     /** Ends the owner in some way, and starts the next one. */
@@ -250,16 +246,13 @@ final class Faults {
     }
 
     private void startAgain() throws IOException {
-        boolean wasDoubted = world.time.elapsedMs() < site.doubtedUntilMs;
+
         if (world.oneIn(6)) {
             world.note("hours pass");
             world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
         }
         damageQueue();
         world.trace(world.redis.packs.choose(world.random));
-        if (wasDoubted) {
-            site.doubtedUntilMs = Long.MAX_VALUE;
-        }
         if (plan.kind() == Plan.Kind.SERVER_WITH_TIER
                 && plan.loss() == Plan.Loss.EVERYTHING
                 && world.oneIn(5)

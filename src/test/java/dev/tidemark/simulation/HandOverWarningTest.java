@@ -28,7 +28,10 @@ class HandOverWarningTest {
             scene.site.run(2 * StreamKind.FINISHES_MS);
             assertEquals(before.equals("finish"), scene.kept(stream).finish() != null);
             Owner.OfNode node = (Owner.OfNode) scene.site.owner;
-            assertEquals(isInOrder, node.await("leaving", node.begin(() -> node.shards.stop(0, true))));
+            assertEquals(
+                    isInOrder,
+                    node.await(
+                            "leaving", node.begin(() -> node.shard().handOver().release())));
         });
     }
 }

@@ -8,6 +8,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.stream.LiveStream;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +31,9 @@ final class Model {
     /** For each name, the number of losses before its first creation that had no response. */
     private final Map<StreamKind, Long> creations = new TreeMap<>();
 
-    private boolean lostSinceStart;
+    /** The shards that haven't started since the last loss. */
+    private final BitSet lostSinceStart = new BitSet();
+
     private long losses;
 
     Model(World world, Plan plan, Site site) {
@@ -79,7 +82,7 @@ final class Model {
 
     /** Checks which incarnation the shard has, without using it. Null if there is none. */
     History look(StreamKind kind) {
-        LiveStream stream = site.owner.shard().streams().find(kind.stream);
+        LiveStream stream = site.find(kind.stream);
         History present = stream == null
                 ? null
                 : Objects.requireNonNullElseGet(of(stream.id().generation()), () -> created(kind, stream.id()));
@@ -110,7 +113,7 @@ final class Model {
     List<StreamId> withoutFolders() {
         return plan.loss() != Plan.Loss.NEWEST
                 ? List.of()
-                : site.owner.shard().figures().archive().troubles().all().stream()
+                : site.shard(0).figures().archive().troubles().all().stream()
                         .filter(trouble -> trouble.file().equals(StreamRecords.FILE))
                         .map(ArchiveTroubles.Trouble::stream)
                         .toList();
@@ -150,23 +153,23 @@ final class Model {
 
     // ---- faults
 
-    private void restart() {
+    private void restart(int shard) {
         for (History stream : all()) {
             stream.mayHaveGap |= stream.hadRefusal && !stream.kind.arrivesInOrder();
-            if (lostSinceStart) {
+            if (lostSinceStart.get(shard)) {
                 // A start can't tell which streams are newer than the loss. Only memory had some records of groups.
                 stream.mayHaveGap = true;
                 stream.groups.values().forEach(GroupHistory::doubt);
             }
         }
-        losses += lostSinceStart ? 1 : 0;
-        lostSinceStart = false;
+        losses += lostSinceStart.get(shard) ? 1 : 0;
+        lostSinceStart.clear(shard);
     }
 
     /** Notes that Redis has lost data. A cluster's disks never count, because the next owner has another. */
     void lose(boolean diskToo) {
         losses++;
-        lostSinceStart = true;
+        lostSinceStart.set(0, plan.shards());
         boolean onlyTier = diskToo || plan.inCluster();
         sent.values().forEach(events -> events.values().forEach(event -> event.mayBeLost |= event.id == null));
         for (History stream : all()) {

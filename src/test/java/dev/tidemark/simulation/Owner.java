@@ -2,11 +2,11 @@ package dev.tidemark.simulation;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
-import dev.tidemark.backend.Health;
-import dev.tidemark.cluster.HostedShard;
-import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.remote.Dialer;
+import dev.tidemark.remote.ShardPlaces;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.ClusterNode;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ShardSettings;
@@ -24,10 +24,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** A process with the shard: a single server or a node, without its ports. It makes the calls of the process, and wires no part of the shard. */
+/** A single server or a node, without its ports. It makes the calls of the process, and wires no part of a shard or a node. */
 abstract class Owner {
     private static final long RESPONSE_MS_MAX = 120_000;
 
@@ -35,6 +38,14 @@ abstract class Owner {
     final Plan plan;
     final Configuration configuration;
     final SimulatedMachine machine;
+    final StartSteps steps;
+
+    /** True if a process has died, so that a response may never come. */
+    BooleanSupplier isInVain = () -> false;
+
+    /** The newest server of each shard here, also after its stop. */
+    final Map<Integer, Shard> shards = new TreeMap<>();
+
     private final Context main;
     private final List<Context> clients;
 
@@ -42,30 +53,41 @@ abstract class Owner {
         this.world = world;
         this.plan = plan;
         configuration = plan.configuration(world, Files.createDirectories(data));
-        machine = new SimulatedMachine(
-                world,
-                data,
-                plan.smallMemory() ? 256 << 10 : 64 << 20,
-                plan.smallMemory() ? 1 : 100,
-                configuration.limits());
+        machine = new SimulatedMachine(world, data, plan.smallMemory(), configuration.limits());
+        steps = new StartSteps(machine.vertx());
         main = newContext();
         clients = List.of(newContext(), newContext());
     }
 
-    private Context newContext() {
+    Context newContext() {
         return ((VertxInternal) machine.vertx()).createEventLoopContext();
     }
 
-    /** @param doubted true if other nodes have seen Redis go back */
-    abstract Future<?> start(long epoch, boolean doubted);
+    abstract Future<?> start();
 
-    /** Stops in order, with nobody to take over. */
+    /** Stops in order. */
     abstract Future<?> stop();
 
-    /** Null unless the shard serves. */
+    /** Null unless the process listens. */
     abstract Backend backend();
 
-    abstract Shard shard();
+    /** The server of a shard; null unless it takes requests here. */
+    abstract Shard serving(int shard);
+
+    /** False while a node has the server of a shard, but leads no request there. */
+    boolean routesHere(int shard) {
+        return true;
+    }
+
+    /** The server of shard 0. */
+    Shard shard() {
+        return shards.get(0);
+    }
+
+    @Override
+    public String toString() {
+        return configuration.get(ConfigurationKey.DATA).getFileName().toString();
+    }
 
     /** Begins a step of the process. */
     <T> Future<T> begin(Supplier<Future<T>> step) {
@@ -97,14 +119,15 @@ abstract class Owner {
     @CanIgnoreReturnValue
     boolean await(String what, Future<?> future) {
         world.check(
-                world.time.runUntil(() -> future.isComplete() || !machine.isAlive(), RESPONSE_MS_MAX),
+                world.time.runUntil(
+                        () -> future.isComplete() || !machine.isAlive() || isInVain.getAsBoolean(), RESPONSE_MS_MAX),
                 "%s never ends",
                 what);
         return future.succeeded();
     }
 
     static final class OfServer extends Owner {
-        private final StartSteps steps = new StartSteps(machine.vertx());
+
         private Shard shard;
         private Backend backend;
 
@@ -113,7 +136,7 @@ abstract class Owner {
         }
 
         @Override
-        Future<?> start(long epoch, boolean doubted) {
+        Future<?> start() {
             ShardOptions options = plan.scaledDown(new ShardSettings(configuration).ofServer());
             return begin(() -> DataLock.take(machine.vertx(), options.data(), false, steps)
                     .compose(data -> LocalState.open(machine, options, data, steps))
@@ -143,52 +166,76 @@ abstract class Owner {
         }
 
         @Override
-        Shard shard() {
-            return shard;
+        Shard serving(int number) {
+            return backend == null ? null : shard;
         }
     }
 
-    static final class OfNode extends Owner implements LocalShards.Settings {
-        final LocalShards shards;
+    static final class OfNode extends Owner implements ClusterNode.Listeners {
+        final String url = configuration.nodeUrl().toString();
+
+        /** Null unless the node listens. */
+        ClusterNode.Parts parts;
+
+        private ClusterNode node;
 
         OfNode(World world, Plan plan, Path data) throws IOException {
             super(world, plan, data);
-            shards = new LocalShards(machine, data, 1, this, format -> Future.succeededFuture());
+            machine.isJoining = true;
         }
 
         @Override
-        Future<?> start(long epoch, boolean doubted) {
-            return begin(() -> shards.start(0, epoch, doubted));
+        Future<?> start() {
+            return begin(() -> {
+                node = new ClusterNode(machine, machine, configuration, steps, plan::scaledDown);
+                return steps.start(() -> node.start(() -> this));
+            });
         }
 
         @Override
         Future<?> stop() {
-            return begin(() -> shards.stopLast(0, 0));
+            return begin(steps::stop);
         }
 
         @Override
         Backend backend() {
-            return shards.served().get(0);
+            return parts == null ? null : parts.backend();
         }
 
         @Override
-        Shard shard() {
-            return shards.server(0).shard();
+        Shard serving(int shard) {
+            return parts != null && node.shards().served().containsKey(shard)
+                    ? node.shards().server(shard).shard()
+                    : null;
         }
 
         @Override
-        public ShardOptions options(int shard, long epoch) {
-            return plan.scaledDown(new ShardSettings(configuration, plan.isNewCluster()).ofNode(shard, epoch));
+        boolean routesHere(int shard) {
+            return parts.node().isHere(shard);
         }
 
         @Override
-        public Health health(HostedShard started) {
-            return null;
+        public Dialer dialer(ShardPlaces places) {
+            return to -> world.links.dial(machine, to).onFailure(refused -> places.refused(to));
         }
 
         @Override
-        public long shutdownTimeoutMs() {
-            return configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT);
+        public Future<Void> open(ClusterNode.Parts behind) {
+            parts = behind;
+            machine.isJoining = false;
+            world.links.listen(
+                    url,
+                    machine,
+                    newContext(),
+                    link -> behind.calls().answer(link, Promise.promise().future()));
+            return Future.succeededFuture();
+        }
+
+        @Override
+        public Future<Void> close() {
+            parts = null;
+            world.links.close(machine);
+            return Future.succeededFuture();
         }
     }
 }

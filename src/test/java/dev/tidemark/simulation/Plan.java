@@ -44,17 +44,18 @@ record Plan(
     }
 
     static Plan draw(World world) {
-        Kind kind = world.oneOf(List.of(Kind.SERVER, Kind.SERVER_WITH_TIER, Kind.CLUSTER, Kind.CLUSTER));
-        Loss loss = world.oneOf(List.of(Loss.NOTHING, Loss.NOTHING, Loss.EVERYTHING, Loss.EVERYTHING, Loss.NEWEST));
-        loss = kind == Kind.SERVER && world.oneIn(4) ? Loss.QUEUE_END : loss;
-        boolean defaultLags = loss == Loss.QUEUE_END || world.oneIn(3);
-        boolean young = loss == Loss.QUEUE_END || !world.oneIn(4);
-        boolean smallMemory = world.oneIn(3);
+        Kind kind = world.planDice.oneOf(List.of(Kind.SERVER, Kind.SERVER_WITH_TIER, Kind.CLUSTER, Kind.CLUSTER));
+        Loss loss = world.planDice.oneOf(
+                List.of(Loss.NOTHING, Loss.NOTHING, Loss.EVERYTHING, Loss.EVERYTHING, Loss.NEWEST));
+        loss = kind == Kind.SERVER && world.planDice.oneIn(4) ? Loss.QUEUE_END : loss;
+        boolean defaultLags = loss == Loss.QUEUE_END || world.planDice.oneIn(3);
+        boolean young = loss == Loss.QUEUE_END || !world.planDice.oneIn(4);
+        boolean smallMemory = world.planDice.oneIn(3);
 
         Map<String, String> settings = new TreeMap<>();
-        settings.put("redis.pack", world.oneIn(2) ? "on" : "off");
-        settings.put("archive.young_bytes", !young ? "none" : world.oneIn(3) ? "auto" : "1KiB");
-        if (!world.oneIn(3)) {
+        settings.put("redis.pack", world.planDice.oneIn(2) ? "on" : "off");
+        settings.put("archive.young_bytes", !young ? "none" : world.planDice.oneIn(3) ? "auto" : "1KiB");
+        if (!world.planDice.oneIn(3)) {
             settings.put("streams.defaults.live_max_age", defaultLags ? "15s" : "2s");
         }
         settings.put("memory.max", smallMemory ? "1MiB" : "64MiB");
@@ -62,7 +63,7 @@ record Plan(
             settings.put("fold_max_lag", "1s");
             settings.put("tier.max_lag", "6s");
         }
-        if (!defaultLags || !world.oneIn(3)) {
+        if (!defaultLags || !world.planDice.oneIn(3)) {
             settings.put("memory.idle_after", "1s");
         }
         // A Redis that is older than the tombstones brings deleted streams back.
@@ -71,19 +72,19 @@ record Plan(
         }
         if (kind != Kind.SERVER) {
             settings.put("tier.url", "file:///simulated");
-            settings.put("tier.local_max_age", world.oneIn(3) ? "1h" : "none");
+            settings.put("tier.local_max_age", world.planDice.oneIn(3) ? "1h" : "none");
         }
         if (kind == Kind.SERVER_WITH_TIER) {
-            settings.put("tier.required", Boolean.toString(world.oneIn(2)));
+            settings.put("tier.required", Boolean.toString(world.planDice.oneIn(2)));
         }
         if (kind == Kind.CLUSTER) {
             settings.put("cluster.shards", "1");
         }
 
         List<StreamKind> streams = new ArrayList<>(List.of(StreamKind.values()));
-        Collections.shuffle(streams, world.random);
+        Collections.shuffle(streams, world.planDice);
         // Only the clock bounds the lost ids if their reservation is lost too.
-        boolean clockGoesBack = world.oneIn(3) && (loss == Loss.NOTHING || kind == Kind.SERVER);
+        boolean clockGoesBack = world.planDice.oneIn(3) && (loss == Loss.NOTHING || kind == Kind.SERVER);
         return new Plan(
                 kind,
                 loss,
@@ -91,13 +92,22 @@ record Plan(
                 young,
                 smallMemory,
                 clockGoesBack,
-                kind != Kind.CLUSTER && !world.oneIn(3),
+                kind != Kind.CLUSTER && !world.planDice.oneIn(3),
                 settings,
-                streams.subList(0, 3 + world.random.nextInt(4)));
+                streams.subList(0, 3 + world.planDice.nextInt(4)));
     }
 
     boolean inCluster() {
         return kind == Kind.CLUSTER;
+    }
+
+    int shards() {
+        return inCluster() ? Integer.parseInt(settings.getOrDefault("cluster.shards", "1")) : 1;
+    }
+
+    /** Number of processes that are kept running. */
+    int processes() {
+        return Math.min(3, shards());
     }
 
     boolean hasTier() {
@@ -140,7 +150,7 @@ record Plan(
     Configuration configuration(World world, Path data) {
         Map<String, String> all = new TreeMap<>(settings);
         if (streams.size() == 6 && loss != Loss.QUEUE_END) {
-            all.put("archive.young_bytes", world.oneOf(List.of("none", "auto", "1KiB")));
+            all.put("archive.young_bytes", world.planDice.oneOf(List.of("none", "auto", "1KiB")));
         }
         all.putAll(Map.of(
                 "data",
@@ -155,6 +165,22 @@ record Plan(
                 "false",
                 "limits.event_bytes",
                 "32KiB"));
+        if (inCluster()) {
+            String node = data.getFileName().toString();
+            all.putAll(Map.of(
+                    "cluster.name",
+                    "simulated",
+                    "cluster.shards",
+                    Integer.toString(shards()),
+                    "cluster.secret",
+                    "a-secret-that-only-the-simulation-knows",
+                    "cluster.node",
+                    node,
+                    "cluster.url",
+                    "http://" + node + ":8441",
+                    "tier.url",
+                    "file:///cluster"));
+        }
         Map<String, String> environment = new TreeMap<>();
         all.forEach((key, value) ->
                 environment.put("TIDEMARK_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));

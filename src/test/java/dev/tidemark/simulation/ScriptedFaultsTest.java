@@ -122,6 +122,7 @@ class ScriptedFaultsTest {
                 History stream = model.look(StreamKind.QUIET);
                 assertTrue(site.owner.await("an append", writers.append(stream)));
                 assertTrue(site.owner.await("a fold", writers.fold(stream)));
+                writers.mayAwaitArchive = false;
                 Map<String, byte[]> before = new TreeMap<>(world.bucket);
                 assertTrue(site.owner.await("a flood", writers.flood(stream)));
                 assertTrue(site.call("an upload", backend -> backend.folds().foldNow(stream.kind.stream))

@@ -1,9 +1,21 @@
 package dev.tidemark.simulation;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.FakePrefix;
+import dev.tidemark.livelog.FakeTable;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.spread.Spread;
+import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,50 +24,171 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Keeps the shard running, as a service manager or a cluster's placement does, and leads clients to its present owner. */
+/**
+ * Keeps the processes running, as a service manager does, and leads clients to them. Nodes place the shards by themselves; this class only
+ * watches where those are.
+ */
 final class Site {
     /** No owner follows another sooner. */
     private static final long RESTART_MS_MIN = 100;
     /** Time in which the shard gets over an outage. */
     private static final long RECOVERY_MS = 12_000;
 
+    /** Time for which a request waits for a shard that moves. */
+    private static final long HOLD_MS = 5_000;
+
+    private static final long UNSERVED_MS_MAX = 120_000;
+
     private final World world;
     private final Plan plan;
     private final Path work;
-    private final List<Owner> processes = new ArrayList<>();
-    /** The requests that the present owner must respond to. */
+
+    /** The processes that haven't been cleared away. */
+    final List<Owner> processes = new ArrayList<>();
+
+    /** The last owner of each shard. */
+    private final Map<Integer, Owner> owners = new TreeMap<>();
+
+    /** The requests that must get a response. */
     private final Map<Future<?>, String> open = new LinkedHashMap<>();
 
     private int directories;
     private long troubledUntilMs;
     private long startedMs;
     private String claimAtStart = "";
+    private int aim;
 
+    /** The last owner of the shard that faults {@link #aimAt}. */
     Owner owner;
+
     Path data;
-    long epoch;
-    /** An owner that falls silent before this time is doubted by the other nodes. */
-    long doubtedUntilMs;
+
     /** False if a script chooses all faults. */
     boolean killsStarts = true;
-    /** Told before each start. */
-    Runnable onRestart = () -> {};
+
+    /** Told of each shard that has started. */
+    IntConsumer onRestart = shard -> {};
 
     Site(World world, Plan plan, Path work) {
         this.world = world;
         this.plan = plan;
         this.work = work;
+        world.watcher = this::watch;
+        if (plan.inCluster() && !plan.isNewCluster()) {
+            String redis = RedisAddress.parse("redis://127.0.0.1:1") + " (prefix tidemark)";
+            world.folders
+                    .get("")
+                    .put(
+                            "cluster/older.json",
+                            JsonObject.of("id", "older", "name", "simulated", "shards", plan.shards(), "redis", redis)
+                                    .toBuffer()
+                                    .getBytes());
+        }
+    }
+
+    // ---- the places of the shards
+
+    private void watch() {
+        for (Owner process : processes) {
+            for (int number = 0; number < world.prefixes.size() && process.machine.isAlive(); number++) {
+                Shard shard = process.serving(number);
+                if (shard != null && shard != process.shards.get(number) && hasClaim(shard)) {
+                    process.shards.put(number, shard);
+                    owners.put(number, process);
+                    aimAt(aim);
+                    claimAtStart = newestClaim();
+                    startedMs = world.time.elapsedMs();
+                    world.trace("shard " + number + " is on " + process);
+                    world.note("a start of " + (shard.interim().isPresent() ? "an interim owner" : plan.kind()));
+                    onRestart.accept(number);
+                }
+            }
+        }
+    }
+
+    private static boolean hasClaim(Shard shard) {
+        return ((FakePrefix) shard.figures().live().liveLog()).hasClaim();
+    }
+
+    void aimAt(int shard) {
+        aim = shard;
+        owner = owners.getOrDefault(shard, owner);
+        data = owner.configuration.get(ConfigurationKey.DATA);
+    }
+
+    int shardOf(StreamName stream, int member) {
+        return Spread.shardOf(stream, member, plan.shards());
+    }
+
+    Owner ownerOf(int shard) {
+        return owners.get(shard);
+    }
+
+    /** The last server of a shard. */
+    Shard shard(int number) {
+        return ownerOf(number).shards.get(number);
+    }
+
+    Stream<Shard> shards() {
+        return IntStream.range(0, plan.shards()).mapToObj(this::shard);
+    }
+
+    /** A stream or its head, as its last owner has it; null if there is none. */
+    LiveStream find(StreamName stream) {
+        return shard(shardOf(stream, 0)).streams().find(stream);
     }
 
     // ---- clients
 
-    /** Sends a request. Only a {@link Problem} may fail it, and only a fault may make the shard unavailable. */
+    /** Sends a request to any process that runs. */
     <T> Future<T> send(String what, Function<Backend, Future<T>> request) {
+        return plan.shards() == 1 ? send(0, what, request) : sendVia(any(), what, request);
+    }
+
+    Owner any() {
+        List<Owner> running = processes.stream()
+                .filter(one -> one.machine.runs() && one.backend() != null)
+                .toList();
+        return running.isEmpty() ? owner : world.oneOf(running);
+    }
+
+    <T> Future<T> sendVia(Owner process, String what, Function<Backend, Future<T>> request) {
+        return expect(what + " at " + process, process.send(request));
+    }
+
+    /** Sends a request that nodes forward to the owner of a stream. */
+    <T> Future<T> send(StreamName stream, String what, Function<Backend, Future<T>> request) {
+        return send(shardOf(stream, 0), what, request);
+    }
+
+    <T> Future<T> send(int shard, String what, Function<Backend, Future<T>> request) {
+        return expect(what, forward(shard, request, HOLD_MS));
+    }
+
+    private <T> Future<T> forward(int shard, Function<Backend, Future<T>> request, long holdMs) {
+        Owner to = ownerOf(shard);
+        if (holdMs <= 0
+                || !plan.inCluster()
+                || !to.machine.isAlive()
+                || (to.serving(shard) != null && to.routesHere(shard))) {
+            return to.send(request);
+        }
+        Promise<T> response = Promise.promise();
+        world.time.after(20, () -> forward(shard, request, holdMs - 20).onComplete(response));
+        return response.future();
+    }
+
+    /** Only a {@link Problem} may fail a request, and only a fault may make a shard unavailable. */
+    private <T> Future<T> expect(String what, Future<T> response) {
         world.trace("> " + what);
         long sentMs = world.time.elapsedMs();
-        Future<T> response = owner.send(request);
+
         open.put(response, what);
         return response.andThen(done -> {
             open.remove(response);
@@ -95,7 +228,7 @@ final class Site {
     }
 
     void awaitResponses() {
-        while (!open.isEmpty() && owner.machine.isAlive()) {
+        while (!open.isEmpty() && owner.machine.isAlive() && !hasDead()) {
             var oldest = open.entrySet().iterator().next();
             owner.await(oldest.getValue(), oldest.getKey());
         }
@@ -114,11 +247,25 @@ final class Site {
     }
 
     boolean isServed() {
-        return owner.machine.isAlive() && owner.backend() != null && startedMs <= world.time.elapsedMs();
+        for (int shard = 0; shard < plan.shards(); shard++) {
+            if (!isServed(shard)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    boolean isServed(int shard) {
+        Owner last = ownerOf(shard);
+        return last != null
+                && last.machine.isAlive()
+                && last.serving(shard) == shard(shard)
+                && last.routesHere(shard)
+                && hasClaim(shard(shard));
     }
 
     boolean isInterim() {
-        return !owner.shard().figures().interim().get().isEmpty();
+        return shards().anyMatch(shard -> shard.interim().isPresent());
     }
 
     /** True if the tier still has the mark of an earlier stop, because the owner has never reached it. Health warns of that. */
@@ -130,148 +277,184 @@ final class Site {
         return String.valueOf(world.bucket.lowerKey("owner/a"));
     }
 
-    // ---- owners
+    // ---- processes
 
-    /** Lets time pass, and replaces an owner that has died, is fenced, or has prepared its successor. */
+    private boolean hasDead() {
+        for (Owner process : processes) {
+            if (!process.machine.isAlive()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Lets time pass, and replaces processes that die. Afterwards each shard is served. */
     void run(long ms) throws IOException {
         long endMs = world.time.elapsedMs() + ms;
         do {
             world.time.run(Math.min(500, endMs - world.time.elapsedMs()));
-            if (!owner.machine.isAlive()) {
-                kill(plan.losesPower() && world.oneIn(2));
+            if (hasDead() || processes.isEmpty()) {
                 start();
-            } else if (owner instanceof Owner.OfNode node && (node.shards.isFenced(0) || node.shards.isReplaced(0))) {
-                boolean inOrder = !node.shards.isFenced(0);
-                world.note(inOrder ? "an interim owner is replaced" : "an owner is fenced");
-                leave(node, inOrder);
-                startOn(node);
             }
         } while (world.time.elapsedMs() < endMs);
+        awaitServed();
+    }
+
+    void awaitServed() throws IOException {
+        world.check(
+                world.time.runUntil(() -> isServed() || hasDead(), UNSERVED_MS_MAX), "a shard stays without an owner");
+        if (hasDead()) {
+            start();
+        }
     }
 
     void kill(boolean losesPower) throws IOException {
-        world.note(losesPower ? "the machine stops" : "the process ends");
-        owner.machine.end(losesPower);
-        world.bootId += losesPower ? 1 : 0;
-        world.redis.dropConnections();
-        if (world.oneIn(2)) {
-            world.redis.arriveLate();
+        kill(owner, losesPower);
+    }
+
+    void killAll() throws IOException {
+        while (!processes.isEmpty()) {
+            kill(processes.get(0), false);
         }
-        world.redis.forgetLate();
+    }
+
+    void kill(Owner process, boolean losesPower) throws IOException {
+        world.note(losesPower ? "the machine stops" : "the process ends");
+        process.machine.end(losesPower);
+        processes.remove(process);
+        open.clear();
+        startedMs = world.time.elapsedMs();
+        world.bootId += losesPower ? 1 : 0;
+        for (int shard = 0; shard < plan.shards(); shard++) {
+            FakeLiveLog keys = world.prefixes.get(shard);
+            if (processes.isEmpty() || ownerOf(shard) == process) {
+                keys.dropConnections();
+                if (world.faultDice.oneIn(2)) {
+                    keys.arriveLate();
+                }
+                keys.forgetLate();
+            }
+        }
     }
 
     /** @param machineToo true if the machine loses power afterwards */
     void stop(boolean machineToo) throws IOException {
+        stop(owner, machineToo);
+    }
+
+    void stop(Owner process, boolean machineToo) throws IOException {
         world.note("a stop in order");
         if (!plan.inCluster()) {
             // A server's ports finish their requests first.
             awaitResponses();
         }
-        if (owner.await("the stop", owner.stop()) && plan.losesPower()) {
-            owner.machine.hasStopped();
+        if (process.await("the stop", process.stop()) && plan.losesPower()) {
+            process.machine.hasStopped();
         }
-        kill(machineToo);
+        kill(process, machineToo);
     }
 
-    /** Starts a new process. A single server gets the directory of the last one, if that is still there. */
+    /** Starts the processes that are missing, and waits for the shards. A single server gets the directory of the last one, if that is still there. */
     void start() throws IOException {
-        world.time.run(RESTART_MS_MIN);
-        startOn(newProcess());
+        for (Owner process : List.copyOf(processes)) {
+            if (!process.machine.isAlive()) {
+                kill(process, plan.losesPower() && world.faultDice.oneIn(2));
+            }
+        }
+        while (processes.size() < plan.processes()) {
+            add();
+        }
+        awaitServed();
     }
 
-    /** Starts a single server that may refuse its directory. Gives the reason; empty if it serves. */
-    String tryStart() throws IOException {
-        world.time.run(RESTART_MS_MIN);
-        Future<?> start = begin(newProcess(), false);
-        if (owner.await("the start", start)) {
-            started();
-            return "";
+    /** Starts one more process, and waits until it listens. Some are killed on the way. */
+    @CanIgnoreReturnValue
+    Owner add() throws IOException {
+        while (true) {
+            boolean isTroubled = world.time.elapsedMs() < troubledUntilMs;
+            if (killsStarts && world.faultDice.oneIn(25)) {
+                Owner victim = newProcess();
+                var unused = victim.start();
+                world.time.run(world.faultDice.nextInt(plan.inCluster() ? 900 : 200));
+                world.note("a kill during a start");
+                kill(victim, false);
+            }
+            String refusal = tryStart();
+            if (refusal.isEmpty()) {
+                return processes.get(processes.size() - 1);
+            }
+            world.check(isTroubled, "the process doesn't start: %s", refusal);
+            world.time.run(Math.max(0, troubledUntilMs - RECOVERY_MS - world.time.elapsedMs()));
         }
-        world.note("a start is refused");
-        kill(false);
-        return start.cause().getMessage();
+    }
+
+    /** Starts a process that may be refused. Gives the reason; empty if it listens. */
+    String tryStart() throws IOException {
+        Owner next = newProcess();
+        Future<?> start = next.start();
+        world.check(
+                world.time.runUntil(() -> start.failed() || next.backend() != null, UNSERVED_MS_MAX),
+                "the start never ends");
+        if (start.failed()) {
+            world.note("a start is refused");
+            world.comment(start.cause().toString());
+            kill(next, false);
+            return String.valueOf(start.cause().getMessage());
+        }
+        if (plan.losesPower()) {
+            next.machine.watchForces(next.shard().figures().ids()::highMs);
+        }
+        return "";
     }
 
     private Owner newProcess() throws IOException {
-        data = work.resolve("data-" + directories++);
+        world.time.run(RESTART_MS_MIN);
+        world.addShards(plan.shards());
+        Path directory = work.resolve("data-" + directories++);
         if (!plan.inCluster() && owner != null && Files.exists(owner.machine.remains())) {
-            Files.move(owner.machine.remains(), data);
+            Files.move(owner.machine.remains(), directory);
         }
-        Owner next = plan.inCluster() ? new Owner.OfNode(world, plan, data) : new Owner.OfServer(world, plan, data);
+        Owner next = plan.inCluster()
+                ? new Owner.OfNode(world, plan, directory)
+                : new Owner.OfServer(world, plan, directory);
+        next.isInVain = this::hasDead;
         processes.add(next);
+        if (!plan.inCluster() || owner == null) {
+            owner = next;
+            data = directory;
+        }
         return next;
     }
 
-    private void startOn(Owner first) throws IOException {
-        boolean doubted = world.time.elapsedMs() < doubtedUntilMs;
-        for (Owner next = first; !starts(next, doubted); next = newProcess()) {
-            kill(false);
-            world.time.run(Math.max(RESTART_MS_MIN, (troubledUntilMs - RECOVERY_MS - world.time.elapsedMs() + 1)));
-        }
-        started();
-    }
-
-    private void started() throws IOException {
-        doubtedUntilMs = 0;
-        claimAtStart = newestClaim();
-        startedMs = world.time.elapsedMs();
-        world.note("a start of " + (isInterim() ? "an interim owner" : plan.kind()));
-        if (plan.losesPower()) {
-            owner.machine.watchForces(owner.shard().figures().ids()::highMs);
-        }
-    }
-
-    private Future<?> begin(Owner next, boolean doubted) {
-        onRestart.run();
-        owner = next;
-        open.clear();
-        startedMs = Long.MAX_VALUE;
-
-        world.trace("epoch " + ++epoch);
-        return next.start(epoch, doubted);
-    }
-
-    private boolean starts(Owner next, boolean doubted) {
-        boolean isTroubled = world.time.elapsedMs() < troubledUntilMs;
-        Future<?> start = begin(next, doubted);
-        if (killsStarts && world.oneIn(25)) {
-            world.time.run(world.random.nextInt(200));
-            world.note("a kill during a start");
-            return false;
-        }
-        next.await("the start", start);
-        if (start.failed()) {
-            world.comment("no start: " + start.cause());
-            world.check(isTroubled, "the shard doesn't start: %s", start.cause());
-        }
-        return start.succeeded() && next.machine.isAlive();
-    }
-
-    private void leave(Owner.OfNode node, boolean inOrder) {
-        node.await("leaving", node.begin(() -> node.shards.stop(0, inOrder)));
-    }
-
-    /** Moves the shard to a node that has prepared for it. */
+    /** Replaces the owner's node by a new one, in order. The traffic comes while another node prepares for a shard. */
     void handOver(Runnable traffic) throws IOException {
         world.note("a hand-over");
-        Owner.OfNode from = (Owner.OfNode) owner;
-        Owner.OfNode to = (Owner.OfNode) newProcess();
-        from.await("the flush", from.begin(() -> from.shards.flush(0)));
-        to.await("the preparation", to.begin(() -> to.shards.prepare(0, epoch + 1)));
+        Owner from = owner;
+        add();
+        world.time.run(600);
+        Future<?> left = from.stop();
+        world.time.runUntil(
+                () -> left.isComplete()
+                        || FakeTable.lines(world.redis).values().stream().anyMatch(line -> line.contains(">")),
+                HOLD_MS);
         traffic.run();
-        leave(from, true);
-        startOn(to);
-        from.machine.end(false);
+        from.await("the stop", left);
+        kill(from, false);
+        start();
     }
 
-    /** Starts the shard on another node while its owner goes on, as one that was taken for dead. */
+    /** Cuts the owner's heartbeats, so that another node takes the shard while the owner goes on. */
     void takeFromLiving() throws IOException {
         world.note("a take-over from a living owner");
-        Owner.OfNode from = (Owner.OfNode) owner;
+        Owner from = owner;
+        from.machine.isCutFromTable = true;
+        add();
+        world.check(
+                world.time.runUntil(() -> owner != from || hasDead(), UNSERVED_MS_MAX),
+                "a silent node keeps its shard");
+        world.time.run(world.faultDice.nextInt(2_000));
+        kill(from, false);
         start();
-        world.time.run(world.random.nextInt(2_000));
-        leave(from, false);
-        from.machine.end(false);
     }
 
     void close() throws IOException {

@@ -64,7 +64,7 @@ public final class LinkDialer implements Dialer {
         if (answer.statusCode() != 101) {
             return Future.failedFuture("it refuses a link with status " + answer.statusCode());
         }
-        return Future.succeededFuture(new LinkSocket(
+        return Future.succeededFuture(new TcpLink(
                 answer.netSocket(), ((ConnectionBase) answer.request().connection()).channel()));
     }
 }

@@ -2,7 +2,6 @@ package dev.tidemark.http.forward;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.LinkedShards;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpHeaders;
@@ -54,8 +53,7 @@ final class LinkRoute {
         exchange.peer.intake.uninstall();
         Promise<Void> stop = Promise.promise();
         stops.add(stop);
-        calls.answer(new LinkSocket(socket, exchange.peer.channel), stop.future())
-                .onComplete(ended -> stops.remove(stop));
+        calls.answer(new TcpLink(socket, exchange.peer.channel), stop.future()).onComplete(ended -> stops.remove(stop));
     }
 
     /** Cuts all links. The shards have left by then, and the other nodes repeat their calls at the next owners. */

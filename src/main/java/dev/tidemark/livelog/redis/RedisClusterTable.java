@@ -101,17 +101,12 @@ public final class RedisClusterTable implements ClusterTable {
                 });
     }
 
-    /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
+    @Override
     public Future<String> agree(String terms) {
         return setUnlessSet(settings.keys().owner(), terms);
     }
 
-    /** The id of the cluster whose events this Redis has; empty if none is known. */
-    public Future<String> id() {
-        return identify("");
-    }
-
-    /** Writes down the cluster's id, unless somebody did that before. Returns the id that counts. */
+    @Override
     public Future<String> identify(String id) {
         return setUnlessSet(settings.keys().cluster(), id);
     }
@@ -120,7 +115,7 @@ public final class RedisClusterTable implements ClusterTable {
         return send(Scripts.eval(Scripts.CLAIM, key).arg("").arg(text)).map(Response::toString);
     }
 
-    /** Closes the connection. Later calls fail. */
+    @Override
     public Future<Void> close() {
         Promise<Void> done = Promise.promise();
         context.runOnContext(none -> {

@@ -4,11 +4,7 @@ import dev.tidemark.remote.LinkFigures;
 import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.wire.FrameReader;
 import dev.tidemark.remote.wire.WireOut;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelException;
-import io.netty.channel.ChannelOption;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.net.NetSocket;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -22,8 +18,7 @@ final class FrameSocket {
     /** Most bytes of one write. Netty copies each write to memory outside the heap, which is scarce. */
     private static final int PIECE_BYTES = 128 << 10;
 
-    private final NetSocket socket;
-    private final Channel channel;
+    private final LinkSocket socket;
     private final LinkFigures figures;
     private final Queue<WireOut> waiting = new ArrayDeque<>();
 
@@ -32,26 +27,25 @@ final class FrameSocket {
 
     private long waitingBytes;
 
-    FrameSocket(LinkSocket link, LinkFigures figures) {
-        socket = link.socket();
+    FrameSocket(LinkSocket socket, LinkFigures figures) {
+        this.socket = socket;
         this.figures = figures;
-        channel = link.channel();
     }
 
     /** @param drained called when the socket has taken output that had to wait */
     void start(int frameBytesMax, Consumer<byte[]> frames, Runnable drained, Runnable closed) {
         FrameReader reader = new FrameReader(frameBytesMax, frames);
-        socket.exceptionHandler(this::broke);
-        socket.drainHandler(room -> {
-            flush();
-            drained.run();
-        });
-        socket.handler(piece -> read(reader, piece));
-        var unused = channel.closeFuture().addListener(ended -> {
-            waiting.clear();
-            waitingBytes = 0;
-            closed.run();
-        });
+        socket.start(
+                piece -> read(reader, piece),
+                () -> {
+                    flush();
+                    drained.run();
+                },
+                () -> {
+                    waiting.clear();
+                    waitingBytes = 0;
+                    closed.run();
+                });
     }
 
     private void read(FrameReader reader, Buffer piece) {
@@ -60,18 +54,13 @@ final class FrameSocket {
                 reader.read(piece);
             }
         } catch (IllegalArgumentException | OutOfMemoryError unreadable) {
-            LOG.warn("the link with {} is closed: {}", socket.remoteAddress(), unreadable.toString());
+            LOG.warn("the link with {} is closed: {}", socket, unreadable.toString());
             cut();
         }
     }
 
-    private void broke(Throwable failure) {
-        LOG.debug("a link broke", failure);
-        cut();
-    }
-
     boolean isOpen() {
-        return channel.isActive();
+        return socket.isOpen();
     }
 
     long waitingBytes() {
@@ -88,7 +77,7 @@ final class FrameSocket {
 
     /** Writes as much as the socket takes, and many small frames at once. */
     void flush() {
-        while (waitingBytes > 0 && !socket.writeQueueFull()) {
+        while (waitingBytes > 0 && !socket.isFull()) {
             int size = (int) Math.min(PIECE_BYTES, waitingBytes);
             Buffer piece = Buffer.buffer(size);
             while (piece.length() < size) {
@@ -103,7 +92,7 @@ final class FrameSocket {
             }
             waitingBytes -= size;
             figures.sentBytes.add(size);
-            socket.write(piece).onFailure(this::broke);
+            socket.write(piece);
         }
     }
 
@@ -115,17 +104,7 @@ final class FrameSocket {
         socket.resume();
     }
 
-    /** Ends the connection at once. Vert.x would first wait until the other node has taken everything. */
     void cut() {
-        if (!channel.isOpen()) {
-            return;
-        }
-        try {
-            // The kernel would go on sending, and a call would arrive long after it was repeated elsewhere.
-            channel.config().setOption(ChannelOption.SO_LINGER, 0);
-        } catch (ChannelException alreadyClosed) {
-            LOG.debug("a link was closed already", alreadyClosed);
-        }
-        var unused = channel.pipeline().firstContext().close();
+        socket.cut();
     }
 }

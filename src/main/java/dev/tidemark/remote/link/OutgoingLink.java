@@ -8,6 +8,7 @@ import dev.tidemark.remote.ShardPlaces;
 import dev.tidemark.remote.wire.Frames;
 import dev.tidemark.remote.wire.WireOut;
 import dev.tidemark.runtime.Clock;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -46,7 +47,7 @@ public final class OutgoingLink {
     private final Clock clock;
 
     /** The calls of each event loop's present turn. A list belongs to its thread. */
-    private final Map<Thread, List<Call>> turns = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, List<Call>> turns = new ConcurrentHashMap<>();
 
     private volatile @Nullable Throwable broken;
 
@@ -99,7 +100,7 @@ public final class OutgoingLink {
             context.runOnContext(here -> send(List.of(call)));
             return call.answer.future();
         }
-        List<Call> turn = turns.computeIfAbsent(Thread.currentThread(), thread -> new ArrayList<>());
+        List<Call> turn = turns.computeIfAbsent(caller.nettyEventLoop(), loop -> new ArrayList<>());
         turn.add(call);
         if (turn.size() == 1) {
             caller.nettyEventLoop().execute(() -> {

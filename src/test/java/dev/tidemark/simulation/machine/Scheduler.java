@@ -4,7 +4,9 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.runtime.Clock;
 import io.netty.util.internal.InternalThreadLocalMap;
 import io.vertx.core.impl.VertxThread;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
@@ -22,18 +24,30 @@ public final class Scheduler implements Clock {
 
     private static final long STUCK_SECONDS = 300;
 
+    /** The threads that end and pause together. */
+    static final class Process {
+        boolean isAlive = true;
+
+        /** The tasks that have become due during a pause; null while the process runs. */
+        private List<Task> held;
+
+        boolean isPaused() {
+            return held != null;
+        }
+    }
+
     /** A simulated thread, or a pool of them. */
     static final class Lane {
         final boolean isWorker;
-        final BooleanSupplier isAlive;
+        final Process process;
         /** Netty's thread locals. */
         InternalThreadLocalMap locals;
 
         long lastDueNs;
 
-        Lane(boolean isWorker, BooleanSupplier isAlive) {
+        Lane(boolean isWorker, Process process) {
             this.isWorker = isWorker;
-            this.isAlive = isAlive;
+            this.process = process;
         }
     }
 
@@ -41,7 +55,7 @@ public final class Scheduler implements Clock {
 
     private final Queue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::dueNs).thenComparingLong(Task::number));
-    private final Lane outside = new Lane(false, () -> true);
+    private final Lane outside = new Lane(false, new Process());
     private final Random random;
     private VertxThread thread;
     private Lane running = outside;
@@ -119,7 +133,9 @@ public final class Scheduler implements Clock {
             }
             Task next = tasks.remove();
             nowNs = next.dueNs;
-            if (next.lane.isAlive.getAsBoolean()) {
+            if (next.lane.process.isPaused()) {
+                next.lane.process.held.add(next);
+            } else if (next.lane.process.isAlive) {
                 enter(next.lane);
                 next.work.run();
                 enter(outside);
@@ -167,6 +183,17 @@ public final class Scheduler implements Clock {
 
     void at(long dueNs, Lane lane, Runnable work) {
         tasks.add(new Task(dueNs, numbers++, lane, work));
+    }
+
+    void pause(Process process) {
+        process.held = process.isPaused() ? process.held : new ArrayList<>();
+    }
+
+    void wake(Process process) {
+        if (process.isPaused()) {
+            process.held.forEach(task -> tasks.add(new Task(nowNs, numbers++, task.lane, task.work)));
+            process.held = null;
+        }
     }
 
     boolean isIn(Lane lane) {

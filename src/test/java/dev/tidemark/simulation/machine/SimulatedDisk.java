@@ -70,7 +70,7 @@ final class SimulatedDisk extends Disk {
         }
         if (world.failingForcesPercent > 0
                 && --world.soundForces < 0
-                && world.random.nextInt(100) < world.failingForcesPercent) {
+                && world.machineDice.nextInt(100) < world.failingForcesPercent) {
             world.note("a force fails");
             throw new IOException("Input/output error");
         }
@@ -102,7 +102,7 @@ final class SimulatedDisk extends Disk {
     }
 
     void losePower(Path root) throws IOException {
-        if (watches && !world.oneIn(4)) {
+        if (watches && !world.machineDice.oneIn(4)) {
             Files.write(root.resolve(ACKNOWLEDGED), acknowledged);
         }
         for (Path file : watches ? rollFiles(root) : List.<Path>of()) {
@@ -115,7 +115,7 @@ final class SimulatedDisk extends Disk {
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             byte[] now = new byte[WATCHED_BYTES];
             file.read(ByteBuffer.wrap(now), 0);
-            Random sectors = new Random(world.random.nextLong());
+            Random sectors = new Random(world.machineDice.nextLong());
             for (int at = 0; at < WATCHED_BYTES; at += SECTOR_BYTES) {
                 if (sectors.nextBoolean()
                         && !Arrays.equals(before, at, at + SECTOR_BYTES, now, at, at + SECTOR_BYTES)) {

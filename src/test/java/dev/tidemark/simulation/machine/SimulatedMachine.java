@@ -3,20 +3,26 @@ package dev.tidemark.simulation.machine;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.OpenArchives;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.cluster.Probe;
 import dev.tidemark.event.Limits;
 import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.FakePrefix;
+import dev.tidemark.livelog.FakeTable;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.read.ReadPace;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.server.Network;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,42 +34,87 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.LongSupplier;
 
 /** The machine of one process. A kill comes between two tasks, or in the middle of one, just before a force or a write to the bucket. */
-public final class SimulatedMachine implements Machine {
+public final class SimulatedMachine implements Machine, Network {
     private final World world;
     private final Path data;
     private final long bootId;
-    private final int visitsMax;
+
     private final Vertx vertx;
+    private final Vertx forHeartbeats;
     private final Clock clock;
     private final MemoryPool memory;
     private final Random random;
     private final SimulatedDisk disk;
     private final List<Archive> archives = new ArrayList<>();
-    private boolean alive = true;
+    private final Scheduler.Process process = new Scheduler.Process();
+
+    private final boolean isSmall;
+
+    /** True while the cluster's table is unreachable from here, although the keys of the shards aren't. */
+    public boolean isCutFromTable;
+
+    /** True until a node listens. The tier doesn't fail for it, as if it had started before the outage. */
+    public boolean isJoining;
+
+    /** Time by which the clock is ahead of the world's. */
+    public long skewMs;
+
     private long writesLeft = Long.MAX_VALUE;
 
     /** @param data the data directory, at a path that no other process has had */
-    public SimulatedMachine(World world, Path data, long clientBytes, int visitsMax, Limits limits) {
-        this.visitsMax = visitsMax;
+    public SimulatedMachine(World world, Path data, boolean isSmall, Limits limits) {
+        this.isSmall = isSmall;
+
         this.world = world;
         this.data = data;
         bootId = world.bootId;
-        vertx = new SimulatedThreads(world.time, this::isAlive).newVertx().exceptionHandler(failure -> {
-            if (alive) {
+        vertx = newVertx();
+        forHeartbeats = newVertx();
+        clock = new CheckedClock(new Clock() {
+            @Override
+            public long wallMs() {
+                return world.time.wallMs() + skewMs;
+            }
+
+            @Override
+            public long monotonicNs() {
+                return world.time.monotonicNs();
+            }
+        });
+        memory = new MemoryPool(new ClientMemory(
+                isSmall ? 256 << 10 : 64 << 20,
+                limits.eventBytesMax(),
+                () -> VertxLoops.of(vertx.getOrCreateContext()),
+                clock));
+        random = new Random(world.machineDice.nextLong());
+        disk = new SimulatedDisk(world, this);
+    }
+
+    private Vertx newVertx() {
+        return new SimulatedThreads(world.time, process).newVertx().exceptionHandler(failure -> {
+            if (process.isAlive) {
                 world.fail(failure);
             }
         });
-        clock = new CheckedClock(world.time);
-        memory = new MemoryPool(new ClientMemory(
-                clientBytes, limits.eventBytesMax(), () -> VertxLoops.of(vertx.getOrCreateContext()), clock));
-        random = new Random(world.random.nextLong());
-        disk = new SimulatedDisk(world, this);
+    }
+
+    /** Stops all threads between two tasks. Their connections stay open. */
+    public void pause() {
+        world.time.pause(process);
+    }
+
+    public void wake() {
+        world.time.wake(process);
+    }
+
+    public boolean runs() {
+        return process.isAlive && !process.isPaused();
     }
 
     // ---- the end of the process
 
     public boolean isAlive() {
-        return alive;
+        return process.isAlive;
     }
 
     /** Kills the process after it has done so many more forces and writes to the bucket. */
@@ -72,18 +123,19 @@ public final class SimulatedMachine implements Machine {
     }
 
     void beforeWrite() throws IOException {
-        if (alive && writesLeft-- == 0) {
+        if (process.isAlive && writesLeft-- == 0) {
             world.note("a kill within a write");
             kill();
         }
-        if (!alive) {
+        if (!process.isAlive) {
             throw new IOException("the process is dead");
         }
     }
 
     /** Moves the directory, so that neither the rest of a task nor the closing of files can leave a mark there. */
     private void kill() throws IOException {
-        alive = false;
+        process.isAlive = false;
+        world.links.close(this);
         Files.move(data, remains());
         Files.createFile(data);
     }
@@ -95,7 +147,7 @@ public final class SimulatedMachine implements Machine {
 
     /** Kills the process unless it is dead, and frees its files as the operating system would. */
     public void end(boolean losesPower) throws IOException {
-        if (alive) {
+        if (process.isAlive) {
             kill();
         }
         archives.forEach(Archive::end);
@@ -121,7 +173,7 @@ public final class SimulatedMachine implements Machine {
         disk.watch(data);
         long[] seenMs = {-1};
         world.afterTask = () -> {
-            if (alive && seenMs[0] != reservedMs.getAsLong()) {
+            if (process.isAlive && seenMs[0] != reservedMs.getAsLong()) {
                 seenMs[0] = reservedMs.getAsLong();
                 disk.rememberAcknowledged(data);
             }
@@ -131,7 +183,7 @@ public final class SimulatedMachine implements Machine {
 
     /** Notes a stop in order, which has forced the file of acknowledgements without passing the disk. */
     public void hasStopped() {
-        if (alive) {
+        if (process.isAlive) {
             disk.rememberAcknowledged(data);
         }
     }
@@ -162,7 +214,7 @@ public final class SimulatedMachine implements Machine {
 
     @Override
     public int visitsMax() {
-        return visitsMax;
+        return isSmall ? 1 : 100;
     }
 
     @Override
@@ -197,13 +249,39 @@ public final class SimulatedMachine implements Machine {
 
     @Override
     public LiveLog liveLog(RedisSettings settings, PrefixOwner owner) {
+        int shard = owner.epoch() == 0
+                ? 0
+                : Integer.parseInt(settings.keys().prefix().replaceAll("\\D", ""));
         return new FakePrefix(
-                world.redis, world.redisReports, owner.epoch(), new Replicas(settings.safety(), false, clock));
+                world.prefixes.get(shard),
+                world.redisReports,
+                owner.epoch(),
+                new Replicas(settings.safety(), false, clock));
     }
 
     @Override
     public ObjectStore store(StoreUrl url) {
-        return new SimulatedStore(world, this);
+        return SimulatedStore.of(world, this, url);
+    }
+
+    @Override
+    public ReadPace pace() {
+        return isSmall ? new ReadPace(64, 16 << 10, 16, 8 << 10, 8, 1, 1_000) : ReadPace.DEFAULT;
+    }
+
+    @Override
+    public Vertx forHeartbeats() {
+        return forHeartbeats;
+    }
+
+    @Override
+    public ClusterTable table(Vertx on, RedisSettings settings) {
+        return new FakeTable(world.redis, world.time, () -> isCutFromTable);
+    }
+
+    @Override
+    public Probe probe() {
+        return url -> Future.succeededFuture(world.links.refuses(url));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.tidemark.simulation.machine;
 
-import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StoreUrl;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,18 +9,35 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableMap;
 
-/** One process's use of the bucket. Fault model: a request fails, and a failed write may have happened. Objects are never damaged. */
-record SimulatedStore(World world, SimulatedMachine machine) implements ObjectStore {
+/** One process's use of the bucket. Fault model: a request fails, and a failed write may have happened, or happen much later. Objects are never damaged. */
+record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String, byte[]> bucket)
+        implements ObjectStore {
+    static SimulatedStore of(World world, SimulatedMachine machine, StoreUrl url) {
+        String folder = url.directory().getFileName() + "/";
+        return new SimulatedStore(
+                world, machine, world.folders.getOrDefault(folder.equals("cluster/") ? "" : folder, world.bucket));
+    }
+
     @Override
     public void put(String name, Path content) throws IOException {
         byte[] bytes = Files.readAllBytes(content);
-        write("put " + name, () -> world.bucket.put(name, bytes));
+        if (world.uploadsLateByMs > 0 && name.endsWith(".seg")) {
+            reach();
+            world.lateUploads.add(name);
+            world.time.after(world.uploadsLateByMs, () -> {
+                world.note("an upload arrives late");
+                bucket.put(name, bytes);
+            });
+            throw new IOException("the tier doesn't respond");
+        }
+        write("put " + name, () -> bucket.put(name, bytes));
     }
 
     @Override
     public void delete(String name) throws IOException {
-        write("delete " + name, () -> world.bucket.remove(name));
+        write("delete " + name, () -> bucket.remove(name));
     }
 
     private void write(String request, Runnable change) throws IOException {
@@ -32,14 +49,14 @@ record SimulatedStore(World world, SimulatedMachine machine) implements ObjectSt
         change.run();
         world.onWrite.accept(request);
         // The ids of data directories aren't drawn from the seed.
-        world.trace("  tier " + request.replaceAll("[0-9a-f]{32}", "ID"));
+        world.trace("  tier " + request.replaceAll("[0-9a-f]{32}|[0-9a-f-]{36}", "ID"));
         reach();
     }
 
     @Override
     public byte[] get(String name, long from, int length) throws IOException {
         reach();
-        byte[] object = world.bucket.get(name);
+        byte[] object = bucket.get(name);
         if (object == null) {
             throw new NoSuchFileException(name);
         }
@@ -52,7 +69,7 @@ record SimulatedStore(World world, SimulatedMachine machine) implements ObjectSt
     @Override
     public List<Stored> list(String prefix) throws IOException {
         reach();
-        return world.bucket.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+        return bucket.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
                 .map(object -> new Stored(object.getKey(), object.getValue().length))
                 .toList();
     }
@@ -64,7 +81,9 @@ record SimulatedStore(World world, SimulatedMachine machine) implements ObjectSt
 
     private void reach() throws IOException {
         if (!machine.isAlive()
-                || (world.failingRequestsPercent > 0 && world.random.nextInt(100) < world.failingRequestsPercent)) {
+                || (!machine.isJoining
+                        && world.failingRequestsPercent > 0
+                        && world.machineDice.nextInt(100) < world.failingRequestsPercent)) {
             throw new IOException("the tier is unreachable");
         }
     }

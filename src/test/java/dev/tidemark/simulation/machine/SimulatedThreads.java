@@ -20,11 +20,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** Makes a real Vert.x whose event loops, workers and timers are lanes of a {@link Scheduler}. Uses internal API of Vert.x. */
-record SimulatedThreads(Scheduler time, BooleanSupplier isAlive) {
+record SimulatedThreads(Scheduler time, Scheduler.Process process) {
     private static final int LOOPS = 3;
 
     Vertx newVertx() {
@@ -57,7 +56,7 @@ record SimulatedThreads(Scheduler time, BooleanSupplier isAlive) {
     }
 
     private EventLoop loop() {
-        Scheduler.Lane lane = new Scheduler.Lane(false, isAlive);
+        Scheduler.Lane lane = new Scheduler.Lane(false, process);
         Ticker ticker = partly(Ticker.class, (self, method, arguments) -> time.monotonicNs());
         return partly(EventLoop.class, (self, method, arguments) -> switch (method.getName()) {
             case "inEventLoop" -> time.isIn(lane);
@@ -81,7 +80,7 @@ record SimulatedThreads(Scheduler time, BooleanSupplier isAlive) {
     }
 
     private ExecutorService workers(int threads) {
-        Scheduler.Lane lane = new Scheduler.Lane(true, isAlive);
+        Scheduler.Lane lane = new Scheduler.Lane(true, process);
         return partly(ExecutorService.class, (self, method, arguments) -> switch (method.getName()) {
             case "execute" -> {
                 time.soon(lane, threads == 1, (Runnable) arguments[0]);

@@ -2,23 +2,48 @@ package dev.tidemark.simulation.machine;
 
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakePrefix;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Random;
-import java.util.SplittableRandom;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** Everything that outlives a process: time, Redis, the bucket, and the faults that hold now. Also keeps the trace of a run. */
 public final class World {
     public static final long ROOMY_BYTES = 1L << 40;
 
-    public final Random random;
+    /** The dice of the clients. */
+    public final Dice random;
+
+    public final Dice planDice;
+    public final Dice faultDice;
+    final Dice machineDice;
     public final Scheduler time;
+
+    /** The keys of a single server, or those of shard 0 and the cluster's table. */
     public final FakeLiveLog redis = new FakeLiveLog();
+
     public final FakePrefix.Reported redisReports = new FakePrefix.Reported();
+
+    /** The tier of a single server, or the folder of shard 0. */
     public final NavigableMap<String, byte[]> bucket = new TreeMap<>();
+
+    /** The keys of each shard. */
+    public final List<FakeLiveLog> prefixes = new ArrayList<>(List.of(redis));
+
+    /** The folders of a cluster's tier. The one without a name has the cluster's own objects. */
+    public final Map<String, NavigableMap<String, byte[]>> folders =
+            new TreeMap<>(Map.of("", new TreeMap<>(), "shard-0/", bucket));
+
+    public final SimulatedLinks links = new SimulatedLinks(this);
+
+    /** The names of the segments that have arrived after their requests had failed, or will. */
+    public final Set<String> lateUploads = new TreeSet<>();
+
     /** How often each thing of interest has happened. */
     public final Map<String, Long> counts = new TreeMap<>();
 
@@ -32,6 +57,12 @@ public final class World {
     /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */
     public String refusedWrites = "";
 
+    /** Unless 0, the upload of a segment fails, and arrives so much later. */
+    public long uploadsLateByMs;
+
+    /** Runs after each task. */
+    public Runnable watcher = () -> {};
+
     private final Consumer<String> lines;
     private long digest;
     Runnable afterTask = () -> {};
@@ -42,18 +73,43 @@ public final class World {
 
     public World(long seed, Consumer<String> lines) {
         this.lines = lines;
-        random = new Random(new SplittableRandom(seed).nextLong());
-        time = new Scheduler(new Random(random.nextLong()));
+        random = new Dice(seed, "clients");
+        planDice = new Dice(seed, "plan");
+        faultDice = new Dice(seed, "faults");
+        machineDice = new Dice(seed, "machines");
+        time = new Scheduler(new Dice(seed, "tasks"));
         redis.delayBy(time::overNetwork);
         time.afterEachTask(this::look);
     }
 
+    /** Makes the keys and folders of so many shards, unless they are there. */
+    public void addShards(int count) {
+        while (prefixes.size() < count) {
+            FakeLiveLog prefix = new FakeLiveLog();
+            prefix.delayBy(time::overNetwork);
+            folders.put("shard-" + prefixes.size() + "/", new TreeMap<>());
+            prefixes.add(prefix);
+        }
+    }
+
+    /** Remembers all that Redis has now. The result lets Redis restart with that. */
+    public Runnable saveRedis() {
+        List<FakeLiveLog.Image> images =
+                prefixes.stream().map(FakeLiveLog::image).toList();
+        return () -> IntStream.range(0, images.size())
+                .forEach(shard -> prefixes.get(shard).restore(images.get(shard)));
+    }
+
+    public void emptyRedis() {
+        prefixes.forEach(prefix -> prefix.restore(new FakeLiveLog().image()));
+    }
+
     public boolean oneIn(int times) {
-        return random.nextInt(times) == 0;
+        return random.oneIn(times);
     }
 
     public <T> T oneOf(List<T> choices) {
-        return choices.get(random.nextInt(choices.size()));
+        return random.oneOf(choices);
     }
 
     public void trace(String line) {
@@ -105,10 +161,13 @@ public final class World {
 
     private void look() {
         afterTask.run();
-        redis.takeTrace().forEach(command -> {
-            trace("  redis " + command);
-            onWrite.accept(command);
-        });
+        watcher.run();
+        for (FakeLiveLog prefix : prefixes) {
+            for (String command : prefix.takeTrace()) {
+                trace("  redis " + command);
+                onWrite.accept(command);
+            }
+        }
         if (failure instanceof AssertionError broken) {
             throw broken;
         }

@@ -1,0 +1,99 @@
+package dev.tidemark.server;
+
+import dev.tidemark.cluster.ClusterIdentity;
+import dev.tidemark.livelog.ClusterTable;
+import dev.tidemark.livelog.redis.RedisAddress;
+import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.server.config.Configuration;
+import dev.tidemark.server.config.ConfigurationKey;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.sync.TierStart;
+import io.vertx.core.Future;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+
+/** Lets a node into its cluster only if its settings agree with Redis and with the tier. */
+final class NodeAdmission {
+    private static final long IDENTITY_LOOK_MS = 3_000;
+
+    private final Machine machine;
+    private final Configuration configuration;
+    private final StartSteps steps;
+    private volatile boolean isNewCluster;
+
+    NodeAdmission(Machine machine, Configuration configuration, StartSteps steps) {
+        this.machine = machine;
+        this.configuration = configuration;
+        this.steps = steps;
+    }
+
+    /** See {@link ClusterIdentity#isNew}; known once the node is admitted. */
+    boolean isNewCluster() {
+        return isNewCluster;
+    }
+
+    /** Fails with the setting that doesn't fit. */
+    Future<?> admit(ClusterTable table, RedisSettings redis) {
+        String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with "
+                + configuration.get(ConfigurationKey.CLUSTER_SHARDS)
+                + " shards, checksum of the secret "
+                + (configuration.get(ConfigurationKey.CLUSTER_SECRET).hashCode() & 0xffff);
+        return identify(
+                        table,
+                        redis.address(),
+                        () -> agree(table, terms, redis.keys().owner()))
+                .onSuccess(id -> keepIdentity(table, id, terms));
+    }
+
+    /** Writes id and terms again if Redis has lost them. Otherwise the next node to start would set them, whatever its settings are. */
+    private void keepIdentity(ClusterTable table, String id, String terms) {
+        steps.later(
+                IDENTITY_LOOK_MS,
+                () -> Future.join(table.identify(id), table.agree(terms))
+                        .onComplete(tried -> keepIdentity(table, id, terms)));
+    }
+
+    private static Future<?> agree(ClusterTable table, String terms, String key) {
+        return table.agree(terms).map(agreed -> {
+            if (!agreed.equals(terms)) {
+                throw new IllegalStateException("cluster.name, cluster.shards and cluster.secret: this node is set to '"
+                        + terms + "', but the Redis prefix belongs to '" + agreed
+                        + "'; use the settings of the other nodes, or another redis.prefix and tier.url."
+                        + " To change the secret, stop all nodes and delete the key " + key);
+            }
+            return agreed;
+        });
+    }
+
+    /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
+    private Future<String> identify(ClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
+        StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
+        return table.id()
+                .map(known -> new ClusterIdentity.Claim(
+                        known,
+                        configuration.get(ConfigurationKey.CLUSTER_NAME),
+                        configuration.get(ConfigurationKey.CLUSTER_SHARDS),
+                        address + " (prefix " + configuration.get(ConfigurationKey.REDIS_PREFIX) + ")"))
+                .compose(ours -> inTier(() -> new ClusterIdentity(
+                        machine.store(TierStart.tryStore(
+                                tier,
+                                machine.store(tier),
+                                UUID.randomUUID().toString(),
+                                configuration.get(ConfigurationKey.DATA))),
+                        ours,
+                        configuration.start().takePrefix())))
+                .onSuccess(admitted -> isNewCluster = admitted.isNew())
+                .compose(admitted -> agreed.get().map(admitted))
+                .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
+                .compose(table::identify);
+    }
+
+    private <T> Future<T> inTier(Callable<T> step) {
+        return TierStart.onWorker(machine.vertx(), step)
+                .recover(failure ->
+                        Future.failedFuture(new StartException("tier.url: " + failure.getMessage(), failure)));
+    }
+}
