@@ -23,12 +23,11 @@ import java.util.Map;
  * <p>One thread at a time. Folds go on while it reads.
  */
 final class Compaction {
-    private static final int STEP_ROWS = 4_096;
+    static final int STEP_ROWS = 4_096;
     /** The part of the heap that the excerpts of one step may take. */
     private static final int HEAP_PART = 64;
 
-    private static final long STEP_BYTES =
-            Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
+    static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
     private enum State {
         /** Looks for the streams that have entries in the files that go next. */

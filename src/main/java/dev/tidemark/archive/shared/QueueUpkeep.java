@@ -16,10 +16,10 @@ public final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
 
     /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
-    private static final long SHORT_BYTES = 256L << 20;
+    static final long SHORT_BYTES = 256L << 20;
 
     /** On a full disk, a compaction is worth it for this part of a file. */
-    private static final int FILE_PART = 16;
+    static final int FILE_PART = 16;
     /** So many joins cost as much as a file of copied bodies. Without this weight, small streams would be joined after each piece. */
     private static final int JOINS_A_FILE = 4_096;
 

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Rows {
     /** Most attributes that are kept parsed. */
-    private static final int PARSED_MAX = 1_000;
+    static final int PARSED_MAX = 1_000;
     /** Entries other than pieces that make the queue's upload due at once. Their streams may be waiting to become idle. */
-    private static final int ENTRIES_DUE = 1_000;
+    static final int ENTRIES_DUE = 1_000;
 
     final RowsByName byName = new RowsByName();
     /** By generation, because another stream may have the name by now. */

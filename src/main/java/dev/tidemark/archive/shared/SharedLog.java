@@ -42,10 +42,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SharedLog {
     private static final String TYPE = "application/octet-stream";
-    private static final int PAGE_ENTRIES = 2_048;
+    static final int PAGE_ENTRIES = 2_048;
     private static final int PAGE_BYTES = 1 << 20;
     /** Number of entries by which a copy is told from that of another history. */
-    private static final int COMPARED_ENTRIES = 256;
+    static final int COMPARED_ENTRIES = 256;
 
     private static final byte[] NO_EXCERPTS = new byte[0];
 

@@ -32,7 +32,7 @@ public final class SharedQueue {
     /** A stream with a larger recent part becomes direct. */
     static final int BYTES_CEILING = 1 << 20;
     /** A start doesn't wait until more streams than these are sorted. */
-    private static final int SORTED_AT_START_MAX = 20_000;
+    static final int SORTED_AT_START_MAX = 20_000;
 
     final Rows rows = new Rows();
     final Moves moves = new Moves(this);

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * for a change; whoever calls {@link #flush} writes for all.
  */
 final class SharedWriter {
-    private static final int ROUND_ENTRIES = 4_096;
-    private static final int ROUND_BYTES = 4 << 20;
+    static final int ROUND_ENTRIES = 4_096;
+    static final int ROUND_BYTES = 4 << 20;
     /** Bytes of folds that may wait for their round. */
-    private static final int FOLDS_BYTES_MAX = 16 << 20;
+    static final int FOLDS_BYTES_MAX = 16 << 20;
 
     private static final byte[] NO_EXCERPTS = new byte[0];
 

@@ -46,9 +46,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** Folds after which a stream leaves the queue if it can't have pieces. Each of them writes all earlier events again. */
-    private static final int REWRITES_MAX = 64;
+    static final int REWRITES_MAX = 64;
     /** Small folds in a row with which a direct stream comes back, after a large one. */
-    private static final int SMALL_FOLDS = 3;
+    static final int SMALL_FOLDS = 3;
 
     private static final int CHECKPOINT_PIECES = 8;
 
@@ -89,7 +89,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return new Seen(row, parts, state.encoded(), state.summary());
     }
 
-    /** Null while the stream is direct. The figures stay as they were when the stream was deleted. */
+    /** Null while the stream is direct. After a deletion, the figures stay as they were seen last. */
     @SuppressWarnings("ReferenceEquality") // each write makes a new array
     private @Nullable Seen seen() {
         Seen known = seen;

@@ -1,17 +1,29 @@
 package dev.tidemark.archive.shared;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.shared.QueueScene.Device;
+import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -170,6 +182,115 @@ class QueueRacesTest {
     void aJoinKeepsWhatCameAfterItsRead(Shape shape) {
         inMemory(shape, Step.COMPACTION, Step.MOVE, Step.FOLD, Step.FOLD);
         inMemory(shape, Step.COMPACTION, Step.LARGE_FOLD, Step.REST, Step.FOLD);
+    }
+
+    private void beginWithLostEnd(Shape shape) {
+        Medium.InMemory medium = new Medium.InMemory();
+        begin(medium, shape);
+        scene.queue.upkeep().completeIndex();
+        Position newest = medium.entries().readableThrough();
+        medium.entries().damage(newest.previous(), newest);
+    }
+
+    /** The newest event is there, or in a gap. */
+    private void readLostEnd(Event lost) {
+        ArchivePage page = device.archive.read(lost.id().previous(), lost.id(), 1, 1);
+        assertEquals(1, page.events().count() + page.gaps().size(), race.heldAt);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PIECES", "MOVED", "BASE"})
+    void aLossThatIsFoundLateTakesNothingFromLaterFolds(Shape shape) {
+        for (Step finder : List.of(Step.READ, Step.COMPACTION)) {
+            boolean wasHeld = true;
+            for (int point = 0; wasHeld; point++) {
+                beginWithLostEnd(shape);
+                Event lost = device.events.get(device.events.size() - 1);
+                wasHeld = race.run(
+                        finder == Step.READ ? () -> readLostEnd(lost) : scene::compact, Race.number(point), () -> {
+                            readLostEnd(lost);
+                            device.foldLostEnd();
+                            take(Step.FOLD);
+                        });
+                assertTrue(scene.queue.upkeep().takeLoss());
+                scene.check();
+                scene.restart();
+                scene.check();
+            }
+        }
+    }
+
+    @Test
+    void aFoldIsRefusedIfAReaderFindsALossBeforeItsRound() {
+        beginWithLostEnd(Shape.PIECES);
+        ArchiveAppender.Force force = device.beginFold(TINY);
+        readLostEnd(device.events.get(2));
+        assertThrows(ArchiveException.class, () -> device.endFold(force));
+        device.foldLostEnd();
+        device.check();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void eachWriteOfTheQueueHoldsItsLock(Shape shape) {
+        for (Step step : IN_MEMORY) {
+            begin(new Medium.InMemory(), shape);
+            Predicate<String> isUnlocked = point -> point.matches(".* (entries|index)[.](append|force|publish|prune)")
+                    && !scene.queue.writer().writing.isHeldByCurrentThread();
+            assertFalse(race.run(() -> take(step), isUnlocked, () -> {}), step + " " + race.heldAt);
+        }
+    }
+
+    @Test
+    void aFolderWithATombstoneGetsNoRow() {
+        begin(new Medium.InMemory(), Shape.DIRECT);
+        scene.compact();
+        assertTrue(race.run(device::delete, "before the worker"::equals, () -> {
+            device.rest();
+            assertNull(scene.queue.row(device.id));
+        }));
+    }
+
+    @Test
+    void aChangeOfARowUndoesNoOther() {
+        begin(new Medium.InMemory(), Shape.PIECES);
+        Row row = scene.queue.row(device.id);
+        Runnable slow = () -> row.change(before -> {
+            race.pass("inside the change");
+            return before.with(RowState.Mark.FOLDER_BEGUN, true);
+        });
+        assertTrue(race.run(slow, Race.number(0), () -> take(Step.FOLD)));
+        assertTrue(row.is(RowState.Mark.FOLDER_BEGUN));
+        scene.check();
+    }
+
+    /** The lists of folds, times and moves call nothing at which a thread could be held. */
+    @Test
+    void lanesThatRunAtOnceLoseNoFoldNoTimeAndNoMove() {
+        begin(new Medium.InMemory(), Shape.PIECES);
+        SharedQueue queue = scene.queue;
+        List<Row> rows =
+                scene.create(4_000).stream().map(one -> queue.row(one.id)).toList();
+        Summary large = queue.row(device.id).summary();
+        assertEquals(device.id, queue.moves().takeDue());
+        for (int round = 0; round < 20; round++) {
+            List<Change> folds = rows.stream()
+                    .map(row -> Change.of(row.name, row.generation, head -> null))
+                    .toList();
+            IntStream.range(0, rows.size()).parallel().forEach(i -> {
+                queue.writer().inNextRound(folds.get(i));
+                queue.catalog().dueAt(rows.get(i).id().name(), i);
+                queue.moves().folded(rows.get(i), large);
+            });
+            scene.await(CompletableFuture.completedFuture(null));
+            assertTrue(folds.stream().allMatch(fold -> fold.done().isDone()));
+            rows.forEach(row -> assertEquals(row.id().name(), queue.catalog().takeDue(rows.size())));
+            assertEquals(
+                    rows.size(),
+                    Stream.generate(queue.moves()::takeDue)
+                            .takeWhile(Objects::nonNull)
+                            .count());
+        }
     }
 
     /** Only real files can be closed or removed under a reader. */

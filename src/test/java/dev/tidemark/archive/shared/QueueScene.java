@@ -10,6 +10,7 @@ import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.catalog.StreamRecord;
@@ -48,6 +49,8 @@ final class QueueScene implements QueueHost {
     SharedQueue queue;
     volatile boolean tierHasFolders = true;
     long nowMs = Sample.DAY;
+    /** The queue in the tier, from the next restart on. */
+    QueueCopy copy;
 
     QueueScene(Medium medium, Race race, QueueOptions options) {
         this.medium = medium;
@@ -66,6 +69,9 @@ final class QueueScene implements QueueHost {
                 options,
                 tasks::add,
                 () -> nowMs);
+        if (copy != null) {
+            queue.inTier().copiedTo(copy);
+        }
         queue.load(0);
         queue.admit(true);
         if (options.wantsPieces()) {
@@ -112,6 +118,13 @@ final class QueueScene implements QueueHost {
         made.forEach(Device::find);
         devices.addAll(made);
         return made;
+    }
+
+    /** Folds one event of each stream, all in one round. */
+    void foldAll(int bytes) {
+        List<ArchiveAppender.Force> forces =
+                devices.stream().map(device -> device.beginFold(bytes)).toList();
+        IntStream.range(0, forces.size()).forEach(i -> devices.get(i).endFold(forces.get(i)));
     }
 
     /** One step of the upkeep; true if there is more to do. */
@@ -217,7 +230,18 @@ final class QueueScene implements QueueHost {
             return archive.forceSoon();
         }
 
-        List<Slice> slices(Event event) {
+        /** Folds the events that a loss has taken from the end, as the fold does from the live log. */
+        void foldLostEnd() {
+            Position end = archive.prove();
+            List<Event> lost =
+                    events.stream().filter(event -> event.id().isAfter(end)).toList();
+            for (Event event : lost) {
+                ArchiveContract.fold(archive, id.generation(), List.of(event));
+            }
+            published = events.size();
+        }
+
+        private List<Slice> slices(Event event) {
             ChunkBuilder chunk = new ChunkBuilder(id.generation(), 0);
             chunk.add(event);
             return List.of(chunk.seal().slice());
@@ -271,6 +295,8 @@ final class QueueScene implements QueueHost {
         /** The changes of one name take turns. */
         synchronized void delete() {
             askOnLane(() -> {
+                // The archive keeps the figures that it has seen last.
+                assertEquals(last(), archive.watermark());
                 isDeleted = true;
                 if (!hasFolder()) {
                     return queue.changes().bury(id);
@@ -278,6 +304,9 @@ final class QueueScene implements QueueHost {
                 folders.put(record.tombstone());
                 return queue.changes().buryWithFolder(id);
             });
+            // Others still hold the archive.
+            read(true, ALL);
+            read(false, ALL);
             isGone = true;
             if (queue.catalog().hasTombstone(id)) {
                 onLane(() -> queue.changes().removeFailedMove(id));
@@ -350,9 +379,12 @@ final class QueueScene implements QueueHost {
             read(false, ALL);
             assertEquals(last(), archive.watermark());
             assertEquals(published, archive.events());
-            assertEquals(
-                    record,
-                    queue.catalog().has(id) ? queue.catalog().find(id.name()).record() : folders.record(id));
+            if (hasFolder()) {
+                assertEquals(record, folders.record(id));
+            }
+            if (queue.catalog().has(id)) {
+                assertEquals(record, queue.catalog().find(id.name()).record());
+            }
         }
     }
 }
