@@ -16,6 +16,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Machine;
@@ -62,7 +63,7 @@ public final class LocalState implements ShardState {
                 .map(steps.next("fetching the streams from the tier"))
                 .compose(named -> fill(machine, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
-                .compose(isCompared -> {
+                .compose(filled -> {
                     // Not earlier: the records know their folder, which the filling replaces.
                     StreamRecords records = new StreamRecords(data.archive(), machine.disk());
                     Archive archive = DiskStart.archive(machine, options, data, steps);
@@ -80,7 +81,7 @@ public final class LocalState implements ShardState {
                                 young.queue().upkeep().completeIndex();
                                 return new Listed(young, new Reunion(young.queue()).of(all));
                             })
-                            .compose(onDisk -> !isCompared
+                            .compose(onDisk -> !filled.isCompared
                                     ? Future.succeededFuture(onDisk)
                                     : askTier(
                                                     vertx,
@@ -95,6 +96,11 @@ public final class LocalState implements ShardState {
                     return Future.join(live, listed)
                             .compose(steps::unlessStopping)
                             .compose(both -> live.result().liveLog().registered())
+                            .compose(registry -> createKeys(
+                                    live.result().liveLog(),
+                                    filled,
+                                    listed.result().young().queue(),
+                                    registry))
                             .compose(steps::unlessStopping)
                             .compose(registry -> vertx.executeBlocking(() -> {
                                 SharedFiles.Opened onDisk = listed.result().young();
@@ -114,7 +120,24 @@ public final class LocalState implements ShardState {
                 .map(found -> new LocalState(vertx, found));
     }
 
+    /**
+     * @param isCompared true if the directory was used before, and its tier responds in time
+     * @param marked the watermarks of the streams, if a new directory has got them with a stop mark
+     */
+    private record Filled(boolean isCompared, Map<StreamRecord, Position> marked) {}
+
     private record Listed(SharedFiles.Opened young, StreamRecords.Listing folders) {}
+
+    /** Gives the registry as it was. A full Redis must not refuse the start, so a failure leaves the keys to the openings. */
+    private static Future<Map<String, String>> createKeys(
+            LiveLog liveLog, Filled filled, SharedQueue queue, Map<String, String> registry) {
+        return MarkedKeys.create(
+                        liveLog,
+                        filled.marked,
+                        stream -> queue.catalog().has(stream)
+                                || registry.containsKey(stream.name().value()))
+                .transform(created -> Future.succeededFuture(registry));
+    }
 
     /** Takes the queue and its streams out of the registry, and older ones of their names too. Gives the generations of all these. */
     private static Set<Generation> takeYoung(Map<String, String> registry, SharedQueue queue) {
@@ -146,10 +169,8 @@ public final class LocalState implements ShardState {
      * Gives a new data directory the streams that the tier has, each with its newest events. Older ones are read from the tier. Does nothing
      * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without a tier, fails if only a
      * tier has older events. Fails also if another server has used the tier since this directory did.
-     *
-     * @return true if the directory was used before, and its tier responds in time
      */
-    private static Future<Boolean> fill(Machine machine, ShardOptions options, DataDirectory data) {
+    private static Future<Filled> fill(Machine machine, ShardOptions options, DataDirectory data) {
         Vertx vertx = machine.vertx();
         TierSync.Options tier = options.tier();
         if (tier == null) {
@@ -159,14 +180,13 @@ public final class LocalState implements ShardState {
                             SharedFiles.markNew(data);
                         }
                         var unused = TierStart.withoutTier(data);
-                        return false;
+                        return new Filled(false, Map.of());
                     },
                     false);
         }
         return TierStart.onWorker(vertx, () -> {
-                    boolean isNew = isNew(data);
-                    if (isNew) {
-                        TierStart.fill(
+                    if (isNew(data)) {
+                        Map<StreamRecord, Position> marked = TierStart.fill(
                                 tier.url(),
                                 machine.store(tier.url()),
                                 options.streams().defaults(),
@@ -175,15 +195,16 @@ public final class LocalState implements ShardState {
                         if (Disk.entries(data.archive()).isEmpty()) {
                             SharedFiles.markNew(data);
                         }
-                    } else {
-                        // The time-out below is for a tier that is unreachable, not for a slow start of its client.
-                        machine.store(tier.url()).prepare();
+                        return Optional.of(marked);
                     }
-                    return isNew;
+                    // The time-out below is for a tier that is unreachable, not for a slow start of its client.
+                    machine.store(tier.url()).prepare();
+                    return Optional.<Map<StreamRecord, Position>>empty();
                 })
-                .compose(isNew -> isNew
-                        ? Future.succeededFuture(false)
-                        : askTier(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data)));
+                .compose(ofNew -> ofNew.isPresent()
+                        ? Future.succeededFuture(new Filled(false, ofNew.get()))
+                        : askTier(vertx, () -> TierStart.unlessOutdated(machine.store(tier.url()), data))
+                                .map(inTime -> new Filled(inTime, Map.of())));
     }
 
     /** Runs a check that may refuse the start. False if the tier takes too long for that. */

@@ -55,8 +55,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis may have lost its data.
  */
 public final class TakeOver {
-    /** Number of streams whose keys are made side by side. */
-    private static final int CREATED_AT_ONCE = 32;
 
     /** All owners of a shard give its shared queue the same generation, so that a tier never has two. */
     private static final Generation QUEUE = new Generation(1);
@@ -358,31 +356,13 @@ public final class TakeOver {
             return (ofMark ? createLiveLogs() : Future.succeededFuture()).compose(created -> writeReservation(ofMark));
         }
 
-        /**
-         * Gives Redis the streams of a mark that it doesn't know. Only this owner has the mark, and the next one would take a missing key
-         * for a loss. Redis gets a reservation only afterwards, so an end in between is announced as a possible loss.
-         */
+        /** Redis gets a reservation only afterwards, so an end in between is announced as a possible loss. */
         private Future<?> createLiveLogs() {
-            Map<StreamRecord, Position> watermarks =
-                    Objects.requireNonNull(restore).watermarks();
-            List<StreamRecord> all = watermarks.keySet().stream()
-                    .filter(record -> !record.id().name().isShared())
-                    .filter(record ->
-                            !Objects.requireNonNull(young).queue().catalog().has(record.id()))
-                    .filter(record -> !known.result().containsKey(record.id()))
-                    .toList();
-            Future<?> done = Future.succeededFuture();
-            for (int from = 0; from < all.size(); from += CREATED_AT_ONCE) {
-                List<StreamRecord> some = all.subList(from, Math.min(all.size(), from + CREATED_AT_ONCE));
-                done = done.compose(before -> Future.join(some.stream()
-                        .map(record -> liveLog.createAt(
-                                record.id(),
-                                record.stripes(),
-                                RecordText.description(record),
-                                Objects.requireNonNull(watermarks.get(record))))
-                        .toList()));
-            }
-            return done;
+            return MarkedKeys.create(
+                    liveLog,
+                    Objects.requireNonNull(restore).watermarks(),
+                    stream -> Objects.requireNonNull(young).queue().catalog().has(stream)
+                            || known.result().containsKey(stream));
         }
 
         private Future<?> writeReservation(boolean ofMark) {

@@ -25,6 +25,7 @@ import io.vertx.core.WorkerExecutor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -85,8 +86,13 @@ public final class TierStart {
         return url;
     }
 
-    /** Gives a new data directory the streams that the tier has, each with its newest events, and the reservation of a true stop mark. */
-    public static void fill(StoreUrl url, ObjectStore store, StreamSettings defaults, DataDirectory data, Clock clock) {
+    /**
+     * Gives a new data directory the streams that the tier has, each with its newest events, and the reservation of a true stop mark.
+     *
+     * @return the watermarks of the streams if there was such a mark; else empty
+     */
+    public static Map<StreamRecord, Position> fill(
+            StoreUrl url, ObjectStore store, StreamSettings defaults, DataDirectory data, Clock clock) {
         try {
             Restore restore = restore(tryStore(url, store, data.id(), data.path()), store, clock);
             LOG.info("the data directory is new: looking for streams in {}", url);
@@ -108,6 +114,7 @@ public final class TierStart {
                 data.reservation().inherit(mark.reservation());
                 LOG.info("the last server stopped in order, and the tier has all its events");
             }
+            return mark == null ? Map.of() : restore.watermarks();
         } catch (IOException e) {
             throw new IllegalStateException(
                     "tier.url: a new data directory gets its streams from there, but " + e.getMessage(), e);
