@@ -74,10 +74,10 @@ final class FakeConnection {
         sent.bytesHeld = true;
         sent.replyHeld = true;
         network.execute(() -> {
-            sent.bytesHeld = false;
+            sent.bytesHeld = log.holdsBytes(sent.command);
             pump();
             network.execute(() -> {
-                sent.replyHeld = false;
+                sent.replyHeld = log.holdsReply(sent.command);
                 pump();
             });
         });

@@ -23,11 +23,11 @@ public final class FakePrefix implements LiveLog {
     private static final String CLAIM = "claim";
     private static final String RESERVED = "reserved";
     private static final String VOUCHER = "voucher";
-    private static final long MAXMEMORY = 1 << 20;
 
     /** The settings and the state that Redis reports of itself. */
     public static final class Reported {
         public String fsync = "always";
+        public long maxBytes = 1 << 20;
         public boolean isFull;
 
         /** True while the writes of ends never arrive, although other commands do. */
@@ -124,8 +124,8 @@ public final class FakePrefix implements LiveLog {
                 true,
                 reported.fsync,
                 "noeviction",
-                MAXMEMORY,
-                reported.isFull ? MAXMEMORY : 0,
+                reported.maxBytes,
+                reported.isFull ? reported.maxBytes : 0,
                 false,
                 false,
                 List.of());

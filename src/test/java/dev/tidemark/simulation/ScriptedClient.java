@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -164,25 +165,36 @@ class ScriptedClient {
 
     /** @throws Problem if the read is refused, or isn't complete */
     Read read(String stream) {
-        Read read = new Read(new TreeMap<>(), new ArrayList<>());
-        ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.LIVE, true);
-        return call(backend -> backend.reads().scan(new StreamName(stream), all).compose(scan -> pull(scan, read)));
+        return read(stream, false);
     }
 
-    private Future<Read> pull(Reads.Scan scan, Read read) {
+    Read read(String stream, boolean descending) {
+        Read read = new Read(new TreeMap<>(), new ArrayList<>());
+        ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true);
+        return call(backend ->
+                backend.reads().scan(new StreamName(stream), all).compose(scan -> pull(scan, descending, read)));
+    }
+
+    private Future<Read> pull(Reads.Scan scan, boolean descending, Read read) {
         return scan.next(1_000, 1 << 16).compose(page -> {
             if (!page.complete()) {
                 throw new Problem(Problem.Kind.UNAVAILABLE, "the read isn't complete");
             }
+            // A descending page rises too, and ends below the one before.
+            Position above = descending ? read.byId.ceilingKey(Position.ZERO) : null;
             for (Slice slice : page.events()) {
                 for (int i = slice.from(); i < slice.to(); i++) {
                     Event event = slice.chunk().event(i);
-                    world.check(read.byId.ceilingKey(event.id()) == null, "%s is repeated or out of order", event.id());
+                    world.check(
+                            Objects.equals(read.byId.ceilingKey(event.id()), above)
+                                    && !event.id().equals(above),
+                            "%s is repeated or out of order",
+                            event.id());
                     read.byId.put(event.id(), new String(event.payload(), StandardCharsets.UTF_8).replace("\"", ""));
                 }
             }
             read.gaps.addAll(page.gaps());
-            return page.end() ? Future.succeededFuture(read) : pull(scan, read);
+            return page.end() ? Future.succeededFuture(read) : pull(scan, descending, read);
         });
     }
 

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.View;
@@ -18,6 +19,7 @@ import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -55,6 +57,7 @@ final class ShardScene extends ScriptedClient {
         writers = new Writers(world, site, model);
         writers.mayAwaitArchive = false;
         site.killsStarts = false;
+        world.redisReports.maxBytes = 1 << 30;
     }
 
     /** @param settings such as {@code fold_max_lag=1s tier.max_lag=6s}; of two values the later counts */
@@ -91,6 +94,20 @@ final class ShardScene extends ScriptedClient {
         });
     }
 
+    /** Appends small events in large batches. */
+    List<String> flood(String stream, int count) {
+        List<String> events =
+                world.random.ints(count).mapToObj(number -> "e" + number).toList();
+        for (int from = 0; from < count; from += 2_000) {
+            appendAll(stream, events.subList(from, Math.min(count, from + 2_000)), ProducerHeaders.NONE);
+        }
+        return new ArrayList<>(events);
+    }
+
+    void beginToDelete(String stream) {
+        var unused = site.owner.send(backend -> backend.ingest().delete(new StreamName(stream)));
+    }
+
     // ---- time
 
     void run(long ms) throws IOException {
@@ -107,6 +124,8 @@ final class ShardScene extends ScriptedClient {
                 stream + " is idle",
                 () -> !world.redis.registry().containsKey(new StreamName(stream))
                         && kept(stream).isIdle());
+        // The response of Redis ends the rest.
+        world.time.run(200);
     }
 
     /** Waits until Redis has no event of a stream. */

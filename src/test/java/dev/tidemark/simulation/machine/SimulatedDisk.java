@@ -70,7 +70,8 @@ final class SimulatedDisk extends Disk {
         }
         if (world.failingForcesPercent > 0
                 && --world.soundForces < 0
-                && world.machineDice.nextInt(100) < world.failingForcesPercent) {
+                && world.machineDice.nextInt(100) < world.failingForcesPercent
+                && world.failingForcesMax-- > 0) {
             world.note("a force fails");
             throw new IOException("Input/output error");
         }

@@ -52,6 +52,8 @@ public final class World {
     public int failingForcesPercent;
     /** Forces that succeed before that applies. */
     public int soundForces;
+    /** Forces that may still fail. */
+    public int failingForcesMax = Integer.MAX_VALUE;
 
     public int failingRequestsPercent;
     /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */

@@ -1,0 +1,191 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.simulation.machine.World;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A start announces each loss, and no other. */
+class LossScriptsTest {
+    /** Appends an event, and lets the machine stop before the note of its acknowledgement is forced. */
+    private static Position appendAndLosePower(ShardScene s) throws IOException {
+        byte[] forced = Files.readAllBytes(s.site.data.resolve("acknowledged"));
+        Position id = s.append("s", "newest");
+        s.site.kill(true);
+        Files.write(s.directory().resolve("acknowledged"), forced);
+        return id;
+    }
+
+    @Test
+    void aCleanStopAfterAPowerLossLeavesNothingOnlyInRedis() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of());
+            appendAndLosePower(s);
+            s.start();
+            s.stop();
+            s.emptyRedis();
+            s.start();
+            s.assertWhole("s", "newest");
+        });
+    }
+
+    @Test
+    void aStopWithoutRedisIsNotClean() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.create("s", Map.of());
+            s.archive("s", "one");
+            Position lost = appendAndLosePower(s);
+            s.start();
+            s.world.redis.away();
+            s.stop();
+            s.world.redis.back();
+            s.emptyRedis();
+            s.start();
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @Test
+    void theGapOfANewStreamOutlivesASecondLossOfRedisAndAStop() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of());
+            Position lost = appendAndLosePower(s);
+            s.emptyRedis();
+            s.start();
+            s.assertLacks("s", lost);
+            s.loseRedisWithTheOwner();
+            s.assertLacks("s", lost);
+            s.site.stop(true);
+            s.emptyRedis();
+            s.start();
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void aStopOnAFullDiskHidesNoLoss() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of());
+            Position lost = s.append("s", "lost");
+            s.world.freeBytes = 20L << 20;
+            s.site.stop(true);
+            s.world.freeBytes = World.ROOMY_BYTES;
+            s.emptyRedis();
+            s.start();
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void aStreamThatRedisAndTheDiskHaveForgottenDoesNotPassForIdle() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            s.archive("s", "one");
+            s.awaitIdle("s");
+            Position lost = appendAndLosePower(s);
+            s.emptyRedis();
+            s.start();
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @Test
+    void aLossOutlivesIdlenessAndEntersTheArchive() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            s.archive("s", "one");
+            Position lost = s.append("s", "lost");
+            s.loseRedisWithTheOwner();
+            s.assertLacks("s", lost, "one");
+            s.awaitIdle("s");
+            s.killAndStart();
+            s.assertLacks("s", lost, "one");
+            s.archive("s", "two", "three");
+            s.awaitIdle("s");
+            s.killAndStart();
+            s.assertLacks("s", lost, "one", "two", "three");
+        });
+    }
+
+    @Test
+    void aSuspectedLossOutlivesQuickRestartsAndSparesNewerStreams() throws Exception {
+        play(SERVER_WITH_TIER, YOUNG, s -> {
+            s.archive("s", "one");
+            s.stopAndStart();
+            for (int i = 0; i < 4; i++) {
+                s.killAndStart();
+            }
+            Position lost = s.append("s", "lost");
+            s.kill();
+            s.startFromTier();
+            s.create("newer", Map.of());
+            s.run(2_000);
+            s.killAndStart();
+            s.killAndStart();
+            s.assertLacks("s", lost, "one");
+            s.assertWhole("newer");
+        });
+    }
+
+    @Test
+    void theMarkOfAStopCountsUntilTheNextStart() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            s.archive("s", "one");
+            s.stop();
+            s.startFromTier();
+            s.killAndStart();
+            s.assertWhole("s", "one");
+            s.stopAndStart();
+            Position lost = s.append("s", "lost");
+            s.kill();
+            s.startFromTier();
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @Test
+    void aStopWithAnEventInAWindowLeavesNoMark() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "10m"));
+            Position lost = s.append("s", "lost");
+            s.stop();
+            assertFalse(s.objects("owner/0").lastKey().endsWith("stopped"));
+            s.startFromTier();
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void aMarkIsVoidWithoutItsSegments() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            Position lost = s.append("s", "lost");
+            s.stop();
+            assertTrue(s.world.bucket.keySet().removeIf(name -> name.endsWith(".seg")));
+            s.startFromTier();
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void aLateMarkDoesNotFenceTheNextServer() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            s.archive("s", "one");
+            s.stop();
+            var mark = s.objects("owner/0").pollLastEntry();
+            s.start();
+            s.world.bucket.put(mark.getKey(), mark.getValue());
+            s.archive("s", "two");
+            s.stop();
+            s.startFromTier();
+            s.assertWhole("s", "one", "two");
+        });
+    }
+}
