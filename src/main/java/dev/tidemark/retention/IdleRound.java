@@ -32,9 +32,7 @@ public final class IdleRound {
     /** The archives of young streams. Futures complete on the caller's context. */
     public interface Archives {
         /** False if a stream must stay awake for now, whatever a fold would do. */
-        default boolean mayRest(KeeperStream stream) {
-            return true;
-        }
+        boolean mayRest(KeeperStream stream);
 
         /** Opens a stream, folds all its events, and gives W. */
         Future<Position> foldAll(LiveStream stream);

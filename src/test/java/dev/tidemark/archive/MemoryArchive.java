@@ -173,13 +173,6 @@ public final class MemoryArchive implements ArchiveAppender {
         writesBlocks = blocks;
     }
 
-    /** Number of events that are in blocks. */
-    public synchronized long eventsInBlocks() {
-        return items.stream()
-                .filter(item -> item.excerpt != null && item.excerpt.block() != null)
-                .count();
-    }
-
     /** The place at which the excerpt begins that has an item. A block is there as a whole, or not at all. */
     private static int startOf(List<Item> all, int place) {
         int start = place;

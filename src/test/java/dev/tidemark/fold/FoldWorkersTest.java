@@ -175,7 +175,7 @@ class FoldWorkersTest {
 
     @Test
     void aYoungStreamThatIsBuriedBeforeItCountsAsDeletedIsNoFailure() throws Exception {
-        Generation shared = YoungDisk.QUEUE;
+        Generation shared = new Generation(1);
         SharedQueue queue =
                 MemoryFolders.queueWithoutMoves(shared, new MemoryArchive(shared), new MemoryArchive(shared));
         FixedStream stream = new FixedStream(new StreamId(new StreamName("young"), new Generation(1)), Map.of());

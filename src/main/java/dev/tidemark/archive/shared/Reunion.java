@@ -57,7 +57,7 @@ public final class Reunion {
      *
      * @return the record of a direct stream, a tombstone if a newer stream has the name; null if the row decides
      */
-    public @Nullable StreamRecord meet(StreamRecord folder) {
+    private @Nullable StreamRecord meet(StreamRecord folder) {
         if (queue.catalog().hasTombstone(folder.id())) {
             return folder.tombstone();
         }
