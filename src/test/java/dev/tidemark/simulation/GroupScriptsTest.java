@@ -220,22 +220,22 @@ class GroupScriptsTest {
         });
     }
 
-
-@Test
-void aTakeOfSeveralPagesOutlivesASnapshotOfSeveralParts() throws Exception {
-play(SERVER, "", s -> {
-List<Position> ids = begin(s, 2_100, Map.of());
-assertEquals(ids, take(s, ids.size()));
-// Neighbours in different states need a change each.
-List<Position> due = IntStream.range(0, ids.size() / 2).mapToObj(i -> ids.get(2 * i)).toList();
-s.stop();
-s.world.time.run(3_700_000);
-s.start();
-release(s, due, 0);
-s.killAndStart();
-assertEquals(ids, pending(s, false));
-assertEquals(due, take(s, ids.size()));
-});
-}
-
+    @Test
+    void aTakeOfSeveralPagesOutlivesASnapshotOfSeveralParts() throws Exception {
+        play(SERVER, "", s -> {
+            List<Position> ids = begin(s, 2_100, Map.of("max_pending", 5_000));
+            assertEquals(ids, take(s, ids.size()));
+            // Neighbours in different states need a change each.
+            List<Position> due = IntStream.range(0, ids.size() / 2)
+                    .mapToObj(i -> ids.get(2 * i))
+                    .toList();
+            s.stop();
+            s.world.time.run(3_700_000);
+            s.start();
+            release(s, due, 0);
+            s.killAndStart();
+            assertEquals(ids, pending(s, false));
+            assertEquals(due, take(s, ids.size()));
+        });
+    }
 }

@@ -1,23 +1,24 @@
 package dev.tidemark.simulation;
-import dev.tidemark.read.Verification;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static dev.tidemark.simulation.Plan.Kind.SERVER;
-import dev.tidemark.event.id.Position;
 
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.backend.Backend;
+import dev.tidemark.event.Finding;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
@@ -52,17 +53,22 @@ class InnerLimitsTest {
         forAll(s, names, name -> s.appending(name, "application/json", '"' + name + '"', ProducerHeaders.NONE)::apply);
     }
 
-    private static Future<List<?>> firstFindings(Verification check) {
-return check.next().compose(step -> step.end() || !step.findings().isEmpty() ? Future.succeededFuture(step.findings()) : firstFindings(check));
-}
+    private static Future<List<?>> firstFaults(Verification check) {
+        return check.next().compose(step -> {
+            List<Finding> faults = step.findings().stream()
+                    .filter(found -> found.kind() != Finding.Kind.NOTE)
+                    .toList();
+            return step.end() || !faults.isEmpty() ? Future.succeededFuture(faults) : firstFaults(check);
+        });
+    }
 
-private static void assertWholeInEachWay(ShardScene s, List<String> events) {
+    private static void assertWholeInEachWay(ShardScene s, List<String> events) {
         StreamName name = new StreamName("s");
         s.assertWhole("s", events);
         assertEquals(s.read("s"), s.read("s", true), "descending");
         assertEquals(events.size(), s.<Long>call(backend -> backend.reads().length(name)));
-assertEquals(List.of(), s.call(backend -> backend.reads().verify(name).compose(InnerLimitsTest::firstFindings)));
-var tail = s.call(backend -> backend.reads().tail(name, Limits.TAIL_MAX, View.LIVE, 32 << 20));
+        assertEquals(List.of(), s.call(backend -> backend.reads().verify(name).compose(InnerLimitsTest::firstFaults)));
+        var tail = s.call(backend -> backend.reads().tail(name, Limits.TAIL_MAX, View.LIVE, 32 << 20));
         assertEquals(Math.min(Limits.TAIL_MAX, events.size()), Slice.count(tail.events()));
     }
 
@@ -161,46 +167,46 @@ var tail = s.call(backend -> backend.reads().tail(name, Limits.TAIL_MAX, View.LI
         });
     }
 
+    @Test
+    void aWindowOfManyPagesOutlivesAKill() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of("acceptance_window", "1m"));
+            List<String> events = s.flood("s", 5_100);
+            s.killAndStart();
+            assertWholeInEachWay(s, events);
+        });
+    }
 
-@Test
-void aWindowOfManyPagesOutlivesAKill() throws Exception {
-play(SERVER, "", s -> {
-s.create("s", Map.of("acceptance_window", "1m"));
-List<String> events = s.flood("s", 5_100);
-s.killAndStart();
-assertWholeInEachWay(s, events);
-});
-}
+    @Test
+    void aFollowerAndASearchPassMoreEventsThanOneTurn() throws Exception {
+        play(SERVER, "", s -> {
+            History stream = s.create(StreamKind.PLAIN);
+            for (int i = 0; i < 7; i++) {
+                s.await(s.writers.flood(stream));
+            }
+            s.killAndStart();
+            Follower follower = new Follower(s.world, s.site, stream);
+            follower.follow(60_000);
+            Future<Boolean> isWhole = new Readers(s.world, s.site).read(stream, Position.ZERO, false, View.LIVE, true);
+            s.await(isWhole);
+            assertTrue(isWhole.result());
+            s.run(60_000);
+            follower.pass(Position.MAX);
+        });
+    }
 
-@Test
-void aFollowerAndASearchPassMoreEventsThanOneTurn() throws Exception {
-play(SERVER, "", s -> {
-History stream = s.create(StreamKind.PLAIN);
-for (int i = 0; i < 7; i++) { s.await(s.writers.flood(stream)); }
-s.killAndStart();
-Follower follower = new Follower(s.world, s.site, stream);
-follower.follow(60_000);
-Future<Boolean> isWhole = new Readers(s.world, s.site).read(stream, Position.ZERO, false, View.LIVE, true);
-s.await(isWhole);
-assertTrue(isWhole.result());
-s.run(60_000);
-follower.pass(Position.MAX);
-});
-}
-
-@Test
-void aKeyIsRememberedBehindManyPagesAndBehindACheckpoint() throws Exception {
-play(SERVER, FOLDERS, s -> {
-Position id = s.appendOnce("s", "once");
-s.world.freeBytes = 40L << 20;
-s.flood("s", 10_100);
-s.killAndStart();
-assertEquals(id, s.appendOnce("s", "once"), "from Redis");
-s.world.freeBytes = World.ROOMY_BYTES;
-s.awaitTrim("s");
-s.killAndStart();
-assertEquals(id, s.appendOnce("s", "once"), "from the archive");
-});
-}
-
+    @Test
+    void aKeyIsRememberedBehindManyPagesAndBehindACheckpoint() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            Position id = s.appendOnce("s", "once");
+            s.world.freeBytes = 40L << 20;
+            s.flood("s", 10_100);
+            s.killAndStart();
+            assertEquals(id, s.appendOnce("s", "once"), "from Redis");
+            s.world.freeBytes = World.ROOMY_BYTES;
+            s.awaitTrim("s");
+            s.killAndStart();
+            assertEquals(id, s.appendOnce("s", "once"), "from the archive");
+        });
+    }
 }

@@ -83,8 +83,8 @@ final class ShardScene extends ScriptedClient {
         world.time.host(() -> {
             try {
                 scene.start();
-                // A cluster's streams begin young only once the shared queue is admitted.
-                scene.run(plan.inCluster() ? 2_000 : 0);
+                // The shared queue and its format begin a moment after the start.
+                scene.run(2_000);
                 script.run(scene);
                 return scene;
             } finally {
